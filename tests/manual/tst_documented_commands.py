@@ -50,6 +50,8 @@ ELSEWHERE = {
     "clustd maintenance off --all": "tst_systemd_instances",
     "clustd host may-stop": "tst_systemd_instances",
     "clustd host may-stop --reboot": "tst_systemd_instances",
+    "clustd host update": "tst_host_update",
+    "systemctl start clustd-patch": "tst_patching",
     "clustd host is-back": "tst_systemd_instances",
     "clustd host list": "tst_systemd_instances",
     "clustd init --vip 10.0.0.100/24 --compose /srv/web": "tst_systemd_container",
@@ -101,7 +103,7 @@ ELSEWHERE = {
     "systemctl start nginx": "tst_systemd_gate",
     "systemctl disable --now clustd": "tst_systemd_gate",
     "systemctl reload": "tst_systemd_suspension",
-} | dict.fromkeys(tutorial.commands() & PAGES.keys(), "tst_tutorials, tst_https or tst_wordpress")
+} | dict.fromkeys(tutorial.commands() & PAGES.keys(), "tst_tutorials, tst_https, tst_wordpress or tst_patching")
 ELSEWHERE |= {command: "tst_engines" for command, where in PAGES.items() if where.startswith(("docs/MARIADB.md", "docs/UPLOADS.md")) and not command.startswith("clustd")}
 ELSEWHERE |= {command: "tst_update_hosts" for command in PAGES if command.startswith("/usr/share/clustd/rolling-update ")}
 ELSEWHERE |= {command: "tst_postgresql_recipes" for command, where in PAGES.items() if where.startswith("docs/POSTGRESQL-REPLICAS.md")}
@@ -131,6 +133,7 @@ BY_HAND = {
     "modprobe softdog": "loads a module into the kernel of this host",
     "systemctl disable postgresql-15": "a unit of Red Hat",
     "systemctl mask nfsdcld": "needs an NFS server, and with it a kernel of its own",
+    "systemctl edit clustd-patch.timer": "as the line for clustd itself, which is run",
     "systemctl edit clustd@db": "as the line for clustd itself, which is run",
     "journalctl -u clustd@db": "as above",
 }

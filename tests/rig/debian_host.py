@@ -16,6 +16,8 @@ from .sandbox import skip_without_sandboxes
 PACKAGES = ["python3-minimal"]  # For the stand-in of ssh.
 FILES = {
     "resources/systemd/clustd.service": "usr/lib/systemd/system/clustd.service",
+    "resources/systemd/clustd-host.service": "usr/lib/systemd/system/clustd-host.service",
+    "resources/systemd/clustd-update.service": "usr/lib/systemd/system/clustd-update.service",
     "resources/systemd/vip.conf": "usr/lib/systemd/system/clustd.service.d/vip.conf",
     "resources/systemd/clustd.sysusers": "usr/lib/sysusers.d/clustd.conf",
 }
