@@ -1,10 +1,5 @@
 add_test(NAME tst_publish COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tst_publish.py)
 set_tests_properties(tst_publish PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77)
-if(NOT CLUSTD_SANITIZER)
-    add_test(NAME tst_update_script COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tst_update_script.py
-        --program ${system_test_program} --service $<TARGET_FILE:stamp_service>)
-    set_tests_properties(tst_update_script PROPERTIES TIMEOUT 900 SKIP_RETURN_CODE 77 COST 500)
-endif()
 
 # The Debian packages, for `./dev test --packaged`. `./dev package --test` has the longer stories.
 if(NOT CLUSTD_PACKAGES)

@@ -66,7 +66,6 @@ echo 'deb [trusted=yes] file:/repository ./' >/etc/apt/sources.list
 """
 TUNE = "sed -i -e '/^cluster:/a\\  failover_within: 6s' -e 's|http://127.0.0.1:80/|tcp://127.0.0.1:80|'"  # Only --verify sends a request.
 LATE_START = "[Service]\nExecStartPre=/bin/sleep 8\n"  # SSH is up long before clustd.
-LOGGING_SSH = '#!/bin/bash\nscript=$(cat)\necho "${script##*run_step }" >>/exchange/steps\nexec ssh "$@" <<<"$script"\n'
 BREAK_NGINX = "echo 'removed_directive on;' >/etc/nginx/conf.d/old.conf"
 REPAIR_NGINX = "rm -f /etc/nginx/conf.d/old.conf"
 FAIL_REQUESTS = "sed -i 's/root /return 500; &/' /etc/nginx/sites-available/default"
@@ -99,7 +98,6 @@ class Site:
         self.instances = []
         threading.Thread(target=http.server.HTTPServer((f"{hosts.NETWORK}.250", 8080), Pager).serve_forever, daemon=True).start()
         self.workstation = lab.add_host("workstation")
-        self.workstation.box.write("programs/logging-ssh", LOGGING_SSH, 0o755)
         all_at_once(lab.hosts, RebootingHost.boot)
 
     def form(self, options, has_witness):
@@ -133,9 +131,8 @@ class Site:
         return [master, *(host for host in self.machines if host is not master)]
 
     def start(self, command, machines, options=""):
-        self.workstation.box.write("exchange/steps", "")
         self.workstation.box.write("exchange/command", command)
-        line = f'env --default-signal=INT {SCRIPT} --ssh logging-ssh {options} "$(cat /exchange/command)" {" ".join(host.address for host in machines)}'
+        line = f'env --default-signal=INT {SCRIPT} {options} "$(cat /exchange/command)" {" ".join(host.address for host in machines)}'
         return self.workstation.start(line, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
 
     def finish(self, script, code=0, text=""):
@@ -160,6 +157,15 @@ class Site:
     def expect_maintenance(self, machines):
         nodes = status(self.roles()[0])["nodes"]
         check(f"the maintenance differs: {nodes}", [node["id"] for node in nodes if node["maintenance"]] == [host.name for host in machines])
+
+
+def phase_of(host):
+    return json.loads(host.read("/var/lib/clustd-update/job.json") or "{}").get("phase")
+
+
+def is_watching(host):
+    """Returns whether the host's update watches its successor."""
+    return phase_of(host) == "leaving" and "Watching" in (host.read("/var/lib/clustd-update/log") or "")
 
 
 def three_hosts_run_nginx(site):
@@ -201,17 +207,12 @@ def a_release_that_fails_every_request_is_stopped(site):
     site.update(SERVE_REQUESTS, site.machines, f"--no-reboot {VERIFY}")
 
 
-def ctrl_c_during_a_move_leaves_the_old_release_reachable(site):
-    """The second run must not take the failing test for a fault that the update might cure."""
+def ctrl_c_during_a_move_returns_to_the_old_release(site):
     master, follower, _ = site.roles()
-    script = site.start(FAIL_REQUESTS, [follower, master], "--no-reboot")
+    script = site.start(FAIL_REQUESTS, [follower, master], f"--no-reboot {VERIFY}")
     until("the service has moved", lambda: status(follower).get("master") == follower.name)
     os.killpg(script.pid, signal.SIGINT)
-    output = script.communicate(timeout=120)[0]
-    state = "in" if "maintenance" in expect(master, "clustd host list") else "not in"
-    check(f"the script has misreported the state:\n{output}", f"{master.address} is left as follower, {state} maintenance" in output)
-    print(f"  the host was left {state} maintenance")
-    site.update(FAIL_REQUESTS, [follower, master], f"--no-reboot {VERIFY}", 1, f"{master.address} is left as master, not in maintenance")
+    site.finish(script, 1, f"{master.address} is left as master, not in maintenance")
     expect(site.workstation, f"curl -fsS http://{VIP}/", text="site")
     expect(follower, SERVE_REQUESTS)
 
@@ -219,7 +220,7 @@ def ctrl_c_during_a_move_leaves_the_old_release_reachable(site):
 def an_invalid_configuration_prevents_the_reboot(site):
     follower = site.roles()[1]
     boots = follower.boots
-    site.update(f"echo 'typo: 1' >>{hosts.CONFIG}", [follower], "--timeout 10", 1, "in the step 'reboot'")
+    site.update(f"echo 'typo: 1' >>{hosts.CONFIG}", [follower], "--timeout 10", 1, "could not start after a reboot")
     check("the host was rebooted", follower.boots == boots)
     site.update(f"sed -i /^typo:/d {hosts.CONFIG}", [follower], "--no-reboot")
 
@@ -236,32 +237,26 @@ def a_host_does_not_return(site):
     site.expect_maintenance([])
 
 
-def a_hung_connection_stops_the_script(site):
+def the_script_outlasts_a_hung_connection(site):
     follower = site.roles()[1]
-    script = site.start("touch /exchange/begun; until [ -e /exchange/end ]; do echo working; sleep 1; done; touch /exchange/ended", [follower])
-    until("the command runs", lambda: os.path.exists(follower.box.path("exchange/begun")))
+    script = site.start("until [ -e /exchange/end ]; do echo working; sleep 1; done", [follower])
+    until("the command runs", lambda: phase_of(follower) == "command")
     follower.set_cut_off(True)
-    site.finish(script, 1, "in the step 'update'")
+    until("the script reconnects", lambda: "ssh: connect" in script.stdout.readline())
     follower.set_cut_off(False)
-    script = site.start("test -e /exchange/ended", [follower], "--no-reboot")
-    until("the second run has to wait", lambda: site.workstation.box.read("exchange/steps").count("list") > 1)
     follower.box.write("exchange/end", "")
     site.finish(script)
 
 
 def a_second_run_completes_a_killed_one(site):
-    def is_in_maintenance(host):
-        return any(node["maintenance"] for node in status(host).get("nodes", []))
-
-    moments = [("claim", lambda _: True), ("claim", is_in_maintenance), ("update", lambda host: run(host, "pgrep -x sleep").returncode == 0),
-               ("reboot", lambda host: not host.is_on), ("release", lambda _: True), ("release", lambda host: not is_in_maintenance(host))]
     with web_clients(10):
-        for step, is_due in moments:
+        for is_due in (is_watching, lambda host: phase_of(host) == "command", lambda host: not host.is_on, lambda host: phase_of(host) == "testing"):
             master = site.roles()[0]
             script = site.start("sleep 2", [master])
-            until(f"the step {step} runs", lambda: step in site.workstation.box.read("exchange/steps") and is_due(master))
+            until("the update has come far enough", functools.partial(is_due, master))
             os.killpg(script.pid, signal.SIGKILL)
             script.communicate()
+            until("the host has finished by itself", lambda host=master: phase_of(host) == "ended")
             boots = master.boots
             site.update("touch /etc/updated", [master])
             expect(master, "rm /etc/updated; clustd status --exit-code")
@@ -320,9 +315,9 @@ def a_replaced_postgresql_is_restarted(site):
 
 
 def a_primary_with_a_replaced_program_is_named(site):
-    replica = site.roles()[1]
+    primary, replica, _ = site.roles()
     script = site.start("true", site.machines[:2], "--no-reboot")
-    until("the replica is promoted", lambda: "watch" in site.workstation.box.read("exchange/steps"))
+    until("the replica is promoted", lambda: is_watching(primary))
     expect(replica, REPLACE_POSTGRESQL)
     site.finish(script, text=f"PostgreSQL on {replica.address} still runs the replaced program")
 
@@ -364,20 +359,20 @@ def each_instance_moves_at_most_twice(site):
 
 
 def a_stopped_run_is_reported(site):
-    site.update("false", site.machines[:1], "--no-reboot", 1, "in the step 'update'")
+    site.update("false", site.machines[:1], "--no-reboot", 1, "the command has failed")
     until("somebody is paged", lambda: any("a rolling update has left" in subject for subject in Pager.subjects))
     site.update("true", site.machines[:1], "--no-reboot")
 
 
 def a_failed_test_returns_the_instances(site):
-    site.update(FAIL_REQUESTS, site.machines, f"--no-reboot {VERIFY}", 1, "has failed before its update")
+    site.update(FAIL_REQUESTS, site.machines, f"--no-reboot {VERIFY}", 1, "has failed on its new master")
     expect(site.workstation, f"curl -fsS http://{VIP}/", text="site")
     for host in site.machines:
         expect(host, SERVE_REQUESTS)
 
 
 def a_broken_worker_stops_the_script(site):
-    site.update("echo false >/etc/release", site.machines, "--no-reboot --instance web", 1, "in the step 'claim'")
+    site.update("echo false >/etc/release", site.machines, "--no-reboot --instance web", 1, "Nothing was changed")
     until("the worker runs", lambda: any(run(host, "systemctl is-active worker").returncode == 0 for host in site.machines))
     site.update("echo true >/etc/release", site.machines, "--no-reboot")
 
@@ -386,7 +381,7 @@ def a_second_run_completes_all_instances(site):
     """The first run is killed when only some instances are in maintenance, and the second after its move."""
     with web_clients(10), connected([DatabaseClient], DATABASE_VIP, 20):
         host = site.master_of("db")
-        for is_due in (lambda: "rolling-update" in run(host, "clustd host list").stdout, lambda: "watch" in site.workstation.box.read("exchange/steps")):
+        for is_due in (lambda: "rolling-update" in run(host, "clustd host list").stdout, lambda: is_watching(host)):
             script = site.start("true", [host])
             until("the script has come far enough", is_due)
             os.killpg(script.pid, signal.SIGKILL)
@@ -396,12 +391,18 @@ def a_second_run_completes_all_instances(site):
     expect_all_commits(site.master_of("db"))
 
 
+def older_hosts_are_refused(site):
+    expect(site.workstation, "dpkg --install /repository/clustd.deb")
+    site.update("touch /etc/updated", site.machines, code=1, text="too old for this script")
+    for host in site.machines[::-1]:
+        expect(host, "test ! -e /etc/updated; dpkg --install /repository/clustd.deb; clustd host is-back --wait 100s")
+
+
 def the_manuals_command_upgrades_clustd(site):
     """The upgrade also brings a new version of a configuration file that the administrator has edited."""
     line, = re.findall(r"rolling-update ('apt-get update.*)", (ROOT / "docs/MAINTENANCE.md").read_text())
-    expect(site.workstation, "dpkg --install /repository/clustd.deb")
     for host in site.machines:
-        expect(host, PUBLISH)
+        expect(host, f"cd /repository; dpkg-deb -R clustd.deb next; sed -i '/^Version/s/$/+1/' next/DEBIAN/control; dpkg-deb -Znone -b next clustd.deb{PUBLISH}")
     with web_clients(10):
         site.update(shlex.split(line)[0], site.machines, VERIFY)
     for host in site.machines:
@@ -410,14 +411,14 @@ def the_manuals_command_upgrades_clustd(site):
 
 STORIES = {
     "web": [three_hosts_run_nginx, they_are_updated, the_virtual_ip_is_no_host, a_release_that_fails_every_request_is_stopped,
-            ctrl_c_during_a_move_leaves_the_old_release_reachable, an_invalid_configuration_prevents_the_reboot, a_host_does_not_return,
-            a_hung_connection_stops_the_script, a_second_run_completes_a_killed_one],
+            ctrl_c_during_a_move_returns_to_the_old_release, an_invalid_configuration_prevents_the_reboot, a_host_does_not_return,
+            the_script_outlasts_a_hung_connection, a_second_run_completes_a_killed_one],
     "witness": [two_hosts_and_a_witness_run_nginx, a_broken_configuration_stops_the_script, without_a_preflight_the_service_returns],
     "database": [two_hosts_and_a_witness_run_postgresql, no_commit_is_lost, a_replaced_postgresql_is_restarted,
                  a_primary_with_a_replaced_program_is_named],
     "instances": [three_hosts_run_three_instances, they_send_notifications, each_instance_moves_at_most_twice, a_stopped_run_is_reported,
                   a_failed_test_returns_the_instances, a_broken_worker_stops_the_script, a_second_run_completes_all_instances],
-    "upgrade": [three_hosts_run_two_instances, the_manuals_command_upgrades_clustd],
+    "upgrade": [three_hosts_run_two_instances, older_hosts_are_refused, the_manuals_command_upgrades_clustd],
 }
 
 

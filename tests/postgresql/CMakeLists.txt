@@ -7,7 +7,7 @@ function(clustd_postgresql_test program) # CLASS...; they mostly wait, so each r
     endforeach()
 endfunction()
 
-clustd_postgresql_test(tst_pgbouncer TestPgbouncer)
+clustd_postgresql_test(tst_pgbouncer TestPgbouncer TestAllDatabases)
 clustd_postgresql_test(tst_planned_moves TestPostgresqlMoves TestRedisMoves)
 clustd_postgresql_test(tst_postgresql_commits TestMissingCommits)
 clustd_postgresql_test(tst_postgresql_directories TestNewDirectories)

@@ -3,6 +3,7 @@
 
 tst_pgbouncer.py CLUSTD    exit code 77: not without root, PostgreSQL and PgBouncer"""
 
+import signal
 import subprocess
 
 from fixtures import ThreeMachines, main
@@ -13,16 +14,18 @@ ADDRESS = Network.address(0).rsplit(".", 1)[0] + ".100"
 POOLER = f"host={Network.address(0)} port=6432 user=app"
 
 
-class TestPgbouncer(ThreeMachines):
+class Pooled(ThreeMachines):
+    databases = ""
+
     def setUp(self):
         super().setUp()
-        pooler = start_pooler(self.folder, self.network.enter(0), ADDRESS, "")
+        self.pooler = pooler = start_pooler(self.folder, self.network.enter(0), ADDRESS, "")
         self.addCleanup(pooler.wait)
         self.addCleanup(pooler.kill)
         self.machines[0].create()
         for machine in self.machines:
             machine.configure(self.machines, self.secret, f"  - {{name: address, type: vip, address: {ADDRESS}/24, interface: eth0}}\n"
-                              f"  - {{name: pooler, type: pgbouncer, poolers: ['{POOLER}'], databases: [postgres, template1]}}\n")
+                              f"  - {{name: pooler, type: pgbouncer, poolers: ['{POOLER}'], {self.databases}}}\n")
             machine.start()
         self.await_replicas()
 
@@ -33,6 +36,10 @@ class TestPgbouncer(ThreeMachines):
         answer = subprocess.run(self.machines[0].enter(bin_dir() / "psql", "-XAtc", sql, f"{POOLER} dbname={database}"), capture_output=True, text=True,
                                 timeout=60, check=False)
         return answer.stdout.strip() or answer.stderr
+
+
+class TestPgbouncer(Pooled):
+    databases = "databases: [postgres, template1]"
 
     def test_a_switchover_costs_no_transaction(self):
         self.await_replicas().ask("GRANT ALL ON SCHEMA public TO app")
@@ -59,6 +66,27 @@ class TestPgbouncer(ThreeMachines):
         machine.start()
         self.await_replicas()
         self.assertEqual(self.ask("SELECT 1"), "1")
+
+
+class TestAllDatabases(Pooled):
+    def switch_over(self):
+        moved = self.await_replicas().command("switchover", "--wait", "20s")
+        self.assertEqual(moved.returncode, 0, moved.stderr)
+
+    def test_only_a_shutdown_outlasts_a_switchover(self):
+        self.ask("PAUSE", "pgbouncer")
+        self.switch_over()
+        self.assertEqual(self.ask("SELECT 1"), "1")
+        self.switch_over()
+        self.assertEqual(self.ask("SELECT 1"), "1")
+        self.assertIn("suspend_timeout|10", self.ask("SHOW CONFIG", "pgbouncer"))
+        self.await_replicas()
+        sleeper = self.machines[0].enter(bin_dir() / "psql", "-XAtc", "SELECT pg_sleep(100)", f"{POOLER} dbname=postgres")
+        with subprocess.Popen(sleeper, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL):
+            until("the transaction is open", lambda: "|active|" in self.ask("SHOW SERVERS", "pgbouncer"))
+            self.pooler.send_signal(signal.SIGINT)
+            self.switch_over()
+        self.pooler.wait(20)
 
 
 if __name__ == "__main__":

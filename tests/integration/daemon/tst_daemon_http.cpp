@@ -77,8 +77,9 @@ struct Balanced
 {
     /// @param drivers the `drivers:` section of machine @p i; none: the stamping service
     explicit Balanced(int machines = 3, const std::function<QString(int i)> &drivers = {})
-        : agents(freePorts(2 * machines))
+        : agents(freePorts(3 * machines))
         , web(agents.mid(machines))
+        , hostAgents(agents.mid(2 * qsizetype{machines}))
         , cluster(options(machines, [this, drivers](int i) {
             const QString section = drivers
                 ? drivers(i)
@@ -86,8 +87,10 @@ struct Balanced
                       .arg(DaemonCluster::stampService())
                       .arg(i + 1);
             return section
-                + u"http: {bind: '127.0.0.1:%1', agent: '127.0.0.1:%2'}\n"_s.arg(web[i]).arg(
-                    agents[i]);
+                + u"http: {bind: '127.0.0.1:%1', agent: '127.0.0.1:%2', host_agent: '127.0.0.1:%3'}\n"_s
+                      .arg(web[i])
+                      .arg(agents[i])
+                      .arg(hostAgents[i]);
         }))
     {
     }
@@ -97,6 +100,7 @@ struct Balanced
 
     QList<quint16> agents; ///< After them those of `web`
     QList<quint16> web;
+    QList<quint16> hostAgents;
     DaemonCluster cluster;
 };
 
@@ -200,6 +204,34 @@ private Q_SLOTS:
         QCOMPARE(machines.cluster.command(0, {u"maintenance"_s, u"off"_s}).code, 0);
         QTRY_COMPARE_WITH_TIMEOUT(machines.agent(0), "ready down\n"_ba, kWait);
         QTRY_COMPARE_WITH_TIMEOUT(machines.status(0, u"/replica"_s), 200, kWait);
+    }
+
+    void aHostIsInServiceWhateverItsRoleUnlessItIsLeaving()
+    {
+        Balanced machines;
+        QCOMPARE(machines.cluster.startOnFirst(), QString());
+        QTRY_COMPARE_WITH_TIMEOUT(machines.cluster.status(0)[u"can_lose"_s].toInt(), 1, kWait);
+        const auto answersOf = [&machines](int i) {
+            return QByteArray::number(machines.status(i, u"/in-service"_s)) + ' '
+                + agentLine(machines.hostAgents[i]);
+        };
+        const auto isPlanned = [&machines] {
+            return QString::fromUtf8(get(machines.web[0], u"/metrics"_s).body)
+                .contains(QRegularExpression(u"clustd_only_planned_work.* 1\n"_s));
+        };
+        QCOMPARE(answersOf(0), "200 ready\n"_ba);
+        QCOMPARE(answersOf(1), "200 ready\n"_ba);
+        QCOMPARE(machines.cluster.command(1, {u"maintenance"_s, u"on"_s}).code, 0);
+        QCOMPARE(answersOf(1), "503 drain\n"_ba);
+        QCOMPARE(answersOf(2), "200 ready\n"_ba);
+        if (machines.status(0, u"/metrics"_s) != 501) {
+            QTRY_VERIFY_WITH_TIMEOUT(isPlanned(), kWait);
+            QCOMPARE(machines.cluster.command(2, {u"stop"_s}).code, 0);
+            QTRY_VERIFY_WITH_TIMEOUT(!isPlanned(), kWait);
+        }
+        const QStringList reporting{u"maintenance"_s, u"on"_s, u"--kind"_s, u"reporting"_s};
+        QCOMPARE(machines.cluster.command(1, reporting).code, 0);
+        QCOMPARE(answersOf(1), "200 ready\n"_ba);
     }
 
     void theClusterIsShownAsStatusShowsIt()

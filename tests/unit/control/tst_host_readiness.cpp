@@ -10,6 +10,7 @@
 using namespace clustd::control;
 using namespace Qt::Literals::StringLiterals;
 using Kind = clustd::election::MaintenanceKind;
+using Stage = clustd::election::UpdateStage;
 
 class TestHostReadiness : public QObject
 {
@@ -321,6 +322,61 @@ private Q_SLOTS:
             QVERIFY(!isReportingReplica(status.nodes[1], status));
             QCOMPARE(toBeBack(status), u"cm-2 is in maintenance"_s);
             QCOMPARE(toBeBack(status, true), QString());
+        }
+    }
+
+    void anUpdateNeedsEveryMemberEvenIfTheClusterCouldSpareIt()
+    {
+        ClusterStatus healthy = seenBy(2, 5);
+        for (NodeRow &node : healthy.nodes)
+            node.supportsUpdates = true;
+        QCOMPARE(obstaclesToUpdate(healthy), QStringList());
+        const std::map<QString, std::function<void(NodeRow &)>> faults{
+            {u"cm-5 is unreachable"_s, [](NodeRow &node) { node.link = u"down"_s; }},
+            {u"cm-5 runs a version of clustd without 'host update'"_s,
+                [](NodeRow &node) { node.supportsUpdates = false; }},
+            {u"cm-5 has its turn"_s, [](NodeRow &node) { beginMaintenance(node, Kind::Host); }},
+            {u"the update of cm-5 has not finished"_s,
+                [](NodeRow &node) { node.updateStage = Stage::Running; }},
+            {u"the update of cm-5 has stopped"_s,
+                [](NodeRow &node) { node.updateStage = Stage::Stopped; }}};
+        for (const auto &[obstacle, fault] : faults) {
+            ClusterStatus status = healthy;
+            fault(status.nodes[4]);
+            QCOMPARE(obstaclesToUpdate(status), QStringList{obstacle});
+            QCOMPARE(toStop(status), QString());
+        }
+    }
+
+    void twoStoppedUpdatesDoNotBlockTheirRepairs()
+    {
+        ClusterStatus status = seenBy(2);
+        status.nodes[0].updateStage = status.nodes[1].updateStage = Stage::Stopped;
+        QCOMPARE(unfinishedUpdatesOfOthers(status), QStringList());
+        status.self = u"cm-3"_s;
+        QCOMPARE(unfinishedUpdatesOfOthers(status).size(), 2);
+    }
+
+    void anUpdatedHostIsNeededOnlyIfItsMaintenanceCouldProlongAnOutage()
+    {
+        ClusterStatus status = seenBy(2);
+        beginMaintenance(status.nodes[1], Kind::StoppedUpdate);
+        QVERIFY(!isUpdatedHostNeeded(status));
+        status.master.reset();
+        status.active = false;
+        QVERIFY(isUpdatedHostNeeded(status));
+        const std::vector<std::function<void(ClusterStatus &)>> exceptions{
+            [](ClusterStatus &other) { other.paused = true; },
+            [](ClusterStatus &other) { other.quorum.reachable = 1; },
+            [](ClusterStatus &other) {
+                other.hearsay = {u"cm-1"_s, u"cm-3"_s};
+            },
+            [](ClusterStatus &other) { other.nodes[1].maintenanceKind = Kind::Host; },
+            [](ClusterStatus &other) { makeWitness(other, 2); }};
+        for (const auto &exception : exceptions) {
+            ClusterStatus other = status;
+            exception(other);
+            QVERIFY(!isUpdatedHostNeeded(other));
         }
     }
 };

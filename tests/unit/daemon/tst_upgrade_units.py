@@ -14,8 +14,10 @@ FAKES = {
         list-units*) echo "clustd.service loaded active running clustd" ;;
         *=MainPID*) echo {os.getpid()} ;;
         *=User*) echo "$UNIT_USER" ;;
+        start*) ;;
         *) {RECORD} ;;
         esac""",
+    "install": "true",
     "setpriv": RECORD,
     "deb-systemd-invoke": RECORD,
 }

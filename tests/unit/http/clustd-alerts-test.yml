@@ -132,3 +132,40 @@ tests:
             exp_annotations:
               summary: web cannot tolerate another failure
               description: "Bring back the missing machines or copies of the data: 'clustd status' names them."
+
+  # cm-2 reboots from minute 1. Something else fails from minute 10 to 20, and the work is overdue from minute 30.
+  - name: planned work is quiet until something else fails, or it is overdue
+    interval: 1m
+    input_series:
+      - {series: 'up{job="clustd",instance="a"}', values: 1x40}
+      - {series: 'up{job="clustd",instance="b"}', values: 1 0x39}
+      - {series: 'up{job="clustd",instance="c"}', values: 1x9 0x9 1x20}
+      - {series: 'clustd_up{job="clustd",cluster="web",instance="a"}', values: 1x40}
+      - {series: 'clustd_up{job="clustd",cluster="web",instance="b"}', values: 1 stale}
+      - {series: 'clustd_machine_info{job="clustd",cluster="web",instance="b",machine="cm-2"}', values: 1 stale}
+      - {series: 'clustd_active{job="clustd",cluster="web",group="main",instance="a"}', values: 1x40}
+      - {series: 'clustd_quorum_margin{job="clustd",cluster="web",instance="a"}', values: 0x40}
+      - {series: 'clustd_can_lose{job="clustd",cluster="web",instance="a"}', values: 0x40}
+      - {series: 'clustd_verdict{job="clustd",cluster="web",instance="a",verdict="DEGRADED"}', values: 1x40}
+      - {series: 'clustd_alarms{job="clustd",cluster="web",instance="a",code="redundancy-lost"}', values: 1x40}
+      - {series: 'clustd_link_up{job="clustd",cluster="web",instance="a",peer="cm-2"}', values: 1 0x39}
+      - {series: 'clustd_planned_work{job="clustd",cluster="web",instance="a",machine="cm-2"}', values: 1x29 stale}
+      - {series: 'clustd_only_planned_work{job="clustd",cluster="web",instance="a"}', values: 1x9 0x9 1x9 0x10}
+      - {series: 'clustd_update_unfinished{job="clustd",cluster="web",instance="a",machine="cm-2"}', values: _x30 1x10}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertstate="firing"}', eval_time: 9m, exp_samples: []}
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 19m
+        exp_samples:
+          - {labels: '{alertname="ClustdDown",instance="c"}', value: 1}
+          - {labels: '{alertname="ClustdAlarm"}', value: 1}
+          - {labels: '{alertname="ClustdNoRedundancy"}', value: 1}
+      - {expr: 'ALERTS{alertstate="firing"}', eval_time: 29m, exp_samples: []}
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 39m
+        exp_samples:
+          - {labels: '{alertname="ClustdDown",instance="b"}', value: 1}
+          - {labels: '{alertname="ClustdLinkDown",instance="a"}', value: 1}
+          - {labels: '{alertname="ClustdAlarm"}', value: 1}
+          - {labels: '{alertname="ClustdNoRedundancy"}', value: 1}
+          - {labels: '{alertname="ClustdUpdateUnfinished"}', value: 1}

@@ -70,7 +70,8 @@ QString all()
     Story(tally).event(EventKind::DriverStarted,
         {{u"driver"_s, u"web"_s}, {u"action"_s, u"start"_s}, {u"duration_ms"_s, 20}});
     tally.countRefused(u"unknown-key"_s, 3);
-    return QString::fromStdString(metricsText(status(), links(), tally));
+    return QString::fromStdString(
+        metricsText(status(), links(), tally, {{u"cm-2"_s}, {u"cm-3"_s}, false}));
 }
 
 /// `name{labels}` -> value, without the labels that all have.

@@ -245,6 +245,18 @@ private Q_SLOTS:
         QCOMPARE(cluster.told, told);
     }
 
+    void anUpdateThatBlocksOthersIsReportedWithoutAMaintenance()
+    {
+        for (const auto stage : {election::UpdateStage::Running, election::UpdateStage::Stopped}) {
+            Cluster cluster;
+            cluster.status.nodes[2].updateStage = stage;
+            cluster.pass(stage == election::UpdateStage::Running ? 30min : 0min);
+            QCOMPARE(cluster.told, QStringList());
+            cluster.pass(20s);
+            QCOMPARE(cluster.told, QStringList{u"cm-1: alarm update-unfinished"_s});
+        }
+    }
+
     void everyClientOutageIsReportedOnceWithoutDelay()
     {
         Cluster cluster;

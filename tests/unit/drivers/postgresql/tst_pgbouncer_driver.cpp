@@ -114,7 +114,7 @@ private Q_SLOTS:
         int done = 0;
         driver->start({}, [&done](const Outcome &) { ++done; });
         QTRY_COMPARE(done, 1);
-        QTRY_COMPARE(sent(u"RESUME"_s).size(), 1);
+        QTRY_COMPARE(sent(u"PAUSE pgbouncer"_s).size(), 1);
         QTRY_VERIFY(!driver->isPreflightPending());
         QCOMPARE(m_alarms.value(u"pooler-settings"_s).isEmpty(), isPaused);
         Activation ending;
@@ -122,7 +122,7 @@ private Q_SLOTS:
         driver->cutShort();
         driver->stop(ending, [&done](const Outcome &) { ++done; });
         QTRY_COMPARE(done, 2);
-        QCOMPARE(sent(u"PAUSE"_s).size(), isPaused ? 1 : 0);
+        QCOMPARE(sent(u"11 -c PAUSE"_s).size(), isPaused ? 1 : 0);
     }
 
     void onlyARejectionCountsAsAFailedLogin()
