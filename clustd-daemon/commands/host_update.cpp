@@ -71,11 +71,16 @@ QStringList wordsOf(const Arguments &arguments)
     return words << u"--"_s << arguments.positional().mid(1);
 }
 
+QDeadlineTimer waitLimitOf(const Arguments &arguments)
+{
+    return QDeadlineTimer(arguments.duration(u"wait"_s).value_or(std::nullopt).value_or(1h));
+}
+
 /// Waits until no other update is in progress here. The lock then keeps other commands out.
 Result<Descriptor> awaitEarlierUpdate(const Arguments &arguments)
 {
     ::mkdir(QFile::encodeName(updateFile({})).constData(), 0700);
-    const QDeadlineTimer limit(arguments.duration(u"wait"_s).value_or(std::nullopt).value_or(1h));
+    const QDeadlineTimer limit = waitLimitOf(arguments);
     for (bool isFirst = true;; isFirst = false) {
         Descriptor lock = tryUpdateLock(u"request.lock"_s);
         const Result<UpdateJob> job = UpdateJob::load();
@@ -95,6 +100,26 @@ Result<Descriptor> awaitEarlierUpdate(const Arguments &arguments)
     }
 }
 
+/// The unit starts only after the boot has finished. It must not find an abandoned request then.
+Result<void> awaitUpdateUnit(const Arguments &arguments)
+{
+    const auto hasBegun
+        = [] { return UpdateJob::load().value_or(UpdateJob()).phase != UpdatePhase::Requested; };
+    if (provisioning::waitUntil(hasBegun, 5s))
+        return {};
+    printNote(u"waiting for the end of the boot; see 'systemctl list-jobs'"_s);
+    const QDeadlineTimer limit = waitLimitOf(arguments);
+    while (!hasBegun() && !limit.hasExpired() && s_hasPressedCtrlC == 0 && !hasUpdateUnitEnded())
+        std::this_thread::sleep_for(500ms);
+    if (hasBegun() || !systemctl({u"stop"_s, kUpdateUnit}) || hasBegun())
+        return {};
+    UpdateJob job = UpdateJob::load().value_or(UpdateJob());
+    job.phase = UpdatePhase::Ended;
+    job.code = ExitCode::TimedOut;
+    job.result = kUpdateUnit + u" has not started. Nothing was changed"_s;
+    return job.save();
+}
+
 Result<void> requestUpdate(const Arguments &arguments)
 {
     const Result<Descriptor> lock = awaitEarlierUpdate(arguments);
@@ -112,7 +137,7 @@ Result<void> requestUpdate(const Arguments &arguments)
     if (Result<void> saved = job.save(); !saved)
         return saved;
     const Result<QString> started = systemctl({u"start"_s, u"--no-block"_s, kUpdateUnit});
-    return started ? Result<void>() : fail(started.error());
+    return started ? awaitUpdateUnit(arguments) : fail(started.error());
 }
 
 ExitCode printUpdateResult(const UpdateJob &job, const Arguments &arguments)
@@ -159,7 +184,7 @@ ExitCode followUpdate(const Arguments &arguments)
             return report({ErrorCode::System, kUpdateUnit, u"has ended before the update"_s,
                               u"see 'systemctl status clustd-update', and run the update again"_s},
                 arguments);
-        if (s_hasPressedCtrlC != 0 && (!isOwn || job->phase > UpdatePhase::Abandoned))
+        if (s_hasPressedCtrlC != 0 && (!isOwn || job->phase > UpdatePhase::Leaving))
             return report({ErrorCode::Refused, {}, u"the update goes on without this terminal"_s,
                               u"see 'clustd host update --follow'"_s},
                 arguments);

@@ -1,5 +1,6 @@
 #include "commands/update_job.h"
 
+#include "util/and_then.h"
 #include "util/enum_names.h"
 #include "util/read_file.h"
 #include "util/replace_file.h"
@@ -15,6 +16,10 @@
 namespace clustd::daemon {
 
 using namespace Qt::Literals::StringLiterals;
+
+namespace {
+constexpr qsizetype kReserveBytes = 1 << 18;
+} // namespace
 
 QString updateFile(const QString &name)
 {
@@ -52,7 +57,13 @@ Result<void> UpdateJob::save() const
         {u"words"_s, QJsonArray::fromStringList(words)}, {u"reason"_s, reason}, {u"boot"_s, boot},
         {u"masters"_s, QJsonArray::fromStringList(masters)}, {u"code"_s, std::to_underlying(code)},
         {u"result"_s, result}};
-    return replaceFile(updateFile(u"job.json"_s), QJsonDocument(json).toJson());
+    const auto write
+        = [&json] { return replaceFile(updateFile(u"job.json"_s), QJsonDocument(json).toJson()); };
+    const QString reserve = updateFile(u"reserve"_s);
+    if (phase == UpdatePhase::Requested)
+        return andThen(replaceFile(reserve, QByteArray(kReserveBytes, '#')), write);
+    const Result<void> written = write();
+    return written || !QFile::remove(reserve) ? written : write();
 }
 
 } // namespace clustd::daemon

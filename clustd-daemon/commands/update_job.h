@@ -17,7 +17,6 @@ inline constexpr QLatin1StringView kUpdateUnit("clustd-update.service");
 enum class UpdatePhase {
     Requested, ///< The unit has not started yet.
     Leaving, ///< The host waits for its turn, or leaves the service. Nothing has changed it yet.
-    Abandoned, ///< That has failed, and is being undone.
     Command,
     Changed, ///< The command has succeeded.
     Rebooting,
@@ -27,10 +26,10 @@ enum class UpdatePhase {
     Ended
 };
 
-[[nodiscard]] constexpr std::array<const char *, 10> namesOf(UpdatePhase /*type*/)
+[[nodiscard]] constexpr std::array<const char *, 9> namesOf(UpdatePhase /*type*/)
 {
-    return {"requested", "leaving", "abandoned", "command", "changed", "rebooting", "testing",
-        "test-failed", "stopped", "ended"};
+    return {"requested", "leaving", "command", "changed", "rebooting", "testing", "test-failed",
+        "stopped", "ended"};
 }
 
 struct UpdateJob
@@ -45,6 +44,7 @@ struct UpdateJob
 
     /// Returns an ended job without words if there is none. Errors: Storage.
     [[nodiscard]] static Result<UpdateJob> load();
+    /// A new request sets some disk space aside, because the command may fill the disk.
     /// Errors: System.
     [[nodiscard]] Result<void> save() const;
     /// Returns whether the job has a result. Its unit may still be watching.

@@ -1,5 +1,8 @@
 #include "commands/update_test.h"
 
+#include "provisioning/deferred_signals.h"
+
+#include <QDeadlineTimer>
 #include <QProcess>
 #include <QSysInfo>
 
@@ -21,7 +24,8 @@ constexpr int kUpdateTestPassesMax = 160;
 
 } // namespace
 
-Result<void> runForUpdate(const QStringList &argv, std::chrono::milliseconds limit, bool isQuiet)
+Result<void> runForUpdate(
+    const QStringList &argv, std::optional<std::chrono::milliseconds> limit, bool isQuiet)
 {
     QProcess process;
     QProcessEnvironment environment = QProcessEnvironment::systemEnvironment();
@@ -35,10 +39,13 @@ Result<void> runForUpdate(const QStringList &argv, std::chrono::milliseconds lim
     process.start(argv.first(), argv.mid(1));
     if (!process.waitForStarted())
         return fail(ErrorCode::System, {}, u"cannot be run: "_s + process.errorString());
-    if (!process.waitForFinished(int(limit.count()))) {
+    const QDeadlineTimer end(limit.value_or(std::chrono::milliseconds::max()));
+    while (!process.waitForFinished(100) && process.state() != QProcess::NotRunning) {
+        if (!limit || !(end.hasExpired() || provisioning::DeferredSignals::isInterrupted()))
+            continue;
         ::kill(-pid_t(process.processId()), SIGKILL);
         process.waitForFinished();
-        return fail(ErrorCode::System, {}, u"has not ended within %1 s"_s.arg(limit / 1s));
+        return fail(ErrorCode::System, {}, u"has not ended within %1 s"_s.arg(*limit / 1s));
     }
     if (process.exitStatus() != QProcess::NormalExit)
         return fail(ErrorCode::System, {}, u"was killed"_s);

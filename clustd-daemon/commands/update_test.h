@@ -5,15 +5,16 @@
 #include <QStringList>
 
 #include <chrono>
+#include <optional>
 
 /// The commands that `clustd host update` runs. Thread: main; the functions block.
 namespace clustd::daemon {
 
 /// Runs @p argv to its end, with this process's output and with the host's name in CLUSTD_HOST.
-/// @param limit kills the program and its children; negative for no limit
+/// @param limit kills the program and its children, as a deferred signal then does too
 /// Errors: System, with a predicate such as "has failed with exit code 1".
 [[nodiscard]] Result<void> runForUpdate(
-    const QStringList &argv, std::chrono::milliseconds limit, bool isQuiet = false);
+    const QStringList &argv, std::optional<std::chrono::milliseconds> limit, bool isQuiet = false);
 
 /// Repeats the command of --verify. Behind a load balancer, a healthy host may answer for a broken
 /// one, so only a series of passes counts, and each relapse doubles its length.

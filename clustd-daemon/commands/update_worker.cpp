@@ -113,7 +113,11 @@ private:
     const std::vector<HostInstance> m_instances;
     UpdateTest m_test;
     std::map<QString, QDeadlineTimer> m_outages; ///< By cluster; see isNeeded().
-    QString m_shownObstacles;
+    QString m_shownObstacle;
+    std::optional<DeferredSignals> m_signals{std::in_place};
+    bool m_wasCancelled = false; ///< systemd may be waiting for this process to end.
+    bool m_isSaved = true;
+    bool m_wasTestFailing = false; ///< It has failed before this host has handed over.
 };
 
 milliseconds UpdateWorker::timeOption(const QString &name, milliseconds otherwise) const
@@ -138,7 +142,9 @@ Result<void> UpdateWorker::enter(UpdatePhase phase)
 {
     m_job.phase = phase;
     m_job.boot = bootId();
-    return m_job.save();
+    Result<void> saved = m_job.save();
+    m_isSaved = saved.has_value();
+    return saved;
 }
 
 /// One failure does not stop the other instances.
@@ -185,11 +191,11 @@ Result<void> UpdateWorker::await(const HostRule &rule, milliseconds limit)
             return fail(ErrorCode::Refused, {}, u"the service is down: "_s + obstacles);
         if (deadline.hasExpired())
             return fail(ErrorCode::Timeout, {}, obstacles);
-        if (std::exchange(m_shownObstacles, obstacles) != obstacles)
+        if (std::exchange(m_shownObstacle, found.first()) != found.first())
             printOut(u"Waiting up to %1: %2\n"_s.arg(
                 readableDuration(
                     std::chrono::ceil<std::chrono::seconds>(deadline.remainingTimeAsDuration())),
-                obstacles));
+                found.first()));
         pauseFor(kUpdatePollInterval);
     }
 }
@@ -218,11 +224,13 @@ Result<void> UpdateWorker::observe(milliseconds span, const HostRule &rule)
 {
     const QDeadlineTimer over(span);
     const QDeadlineTimer settled(kSettlingTime);
-    m_test = UpdateTest(m_arguments.value(u"verify"_s));
+    m_test = UpdateTest(
+        std::exchange(m_wasTestFailing, false) ? QString() : m_arguments.value(u"verify"_s));
     do {
         if (Result<void> held = await(rule, 1s); !held)
             return held;
-        if (const Result<void> test = m_test.run(); !test && settled.hasExpired())
+        if (const Result<void> test = m_test.run();
+            !test && settled.hasExpired() && !DeferredSignals::isInterrupted())
             return fail(ErrorCode::Refused, {}, u"the --verify command "_s + test.error().what);
         pauseFor(kUpdatePollInterval);
     } while (!over.hasExpired() || !m_test.hasPassed());
@@ -249,7 +257,7 @@ Result<void> UpdateWorker::awaitTurn(const QDeadlineTimer &limit)
             + control::obstaclesToStop(status, stopWaiversOf(m_arguments));
     };
     for (bool hasDeferred = false;;) {
-        m_shownObstacles.clear();
+        m_shownObstacle.clear();
         if (Result<void> clear = await(rule, left()); !clear)
             return clear;
         if (!refusal.isEmpty())
@@ -264,12 +272,15 @@ Result<void> UpdateWorker::awaitTurn(const QDeadlineTimer &limit)
             if (status.master == status.self)
                 m_job.masters << instance.name;
         }
-        const bool hasWaited = !m_shownObstacles.isEmpty();
+        const bool hasWaited = !m_shownObstacle.isEmpty();
         if (!m_job.masters.isEmpty() && !limit.hasExpired()
             && (!std::exchange(hasDeferred, true) || hasWaited)) {
             pauseFor(kMasterDeference * m_job.masters.size());
             continue;
         }
+        // The update may be the cure, and such a test says nothing about the successor.
+        m_wasTestFailing
+            = !m_job.masters.isEmpty() && !m_test.run() && !m_test.run() && !m_test.run();
         if (Result<void> saved = m_job.save(); !saved || leaving.empty())
             return saved;
         const ExitCode code = takeTurn(leaving, m_arguments,
@@ -329,9 +340,15 @@ ExitCode UpdateWorker::begin()
         m_job.code
             = result.error().code == ErrorCode::Timeout ? ExitCode::TimedOut : ExitCode::NoMaster;
         m_job.result = result.error().text();
-        // The next process undoes the maintenance, because a signal cuts all waits of this one
-        // short.
-        return enter(UpdatePhase::Abandoned) ? kRestartUnit : abandon();
+        // During a shutdown, the next boot undoes the maintenance.
+        m_wasCancelled = DeferredSignals::isInterrupted();
+        if (m_wasCancelled
+            && provisioning::systemctl({u"show"_s, u"--value"_s, u"--property=SystemState"_s})
+                    .value_or(QString())
+                == u"stopping")
+            return kRestartUnit;
+        m_signals.emplace(); // The signal would cut all further waits short.
+        return abandon();
     }
     result
         = andThen(setStage(UpdateStage::Running), [this] { return enter(UpdatePhase::Command); });
@@ -340,7 +357,7 @@ ExitCode UpdateWorker::begin()
         // The lock outlives this process, but not the command.
         result = runForUpdate(
             {u"flock"_s, u"--close"_s, updateFile(u"command.lock"_s), u"bash"_s, u"-c"_s, command},
-            -1ms);
+            std::nullopt);
         if (!result)
             result.error().what.prepend(u"the command "_s);
     }
@@ -498,7 +515,7 @@ ExitCode UpdateWorker::stop(const Error &why, UpdatePhase phase)
         + u". The log is "_s + updateFile(u"log"_s);
     if (const Result<void> saved = enter(phase); !saved)
         printNote(saved.error().text());
-    return watch();
+    return m_wasCancelled ? kRestartUnit : watch();
 }
 
 /// Keeps a stopped update visible, and lets the host take over if the service is down. It ends when
@@ -506,6 +523,8 @@ ExitCode UpdateWorker::stop(const Error &why, UpdatePhase phase)
 ExitCode UpdateWorker::watch()
 {
     for (bool isPassing = false; pauseFor(isPassing ? kUpdatePollInterval : 1s);) {
+        if (!m_isSaved)
+            static_cast<void>(enter(m_job.phase));
         bool isBlocking = false;
         bool isBack = m_job.phase == UpdatePhase::TestFailed;
         for (const HostInstance &instance : m_instances) {
@@ -545,7 +564,7 @@ ExitCode UpdateWorker::run()
     using enum UpdatePhase;
     if (m_job.phase == Requested && m_job.boot == bootId())
         return begin();
-    if (m_job.phase <= Abandoned)
+    if (m_job.phase <= Leaving)
         return abandon();
     if (m_job.phase == Command) {
         while (!tryUpdateLock(u"command.lock"_s).isOpen()) {
@@ -569,7 +588,6 @@ ExitCode UpdateWorker::run()
 
 ExitCode continueUpdate()
 {
-    const DeferredSignals deferredSignals;
     Result<UpdateJob> job = UpdateJob::load();
     if (!job || job->phase == UpdatePhase::Ended)
         return job ? ExitCode::Done : report(job.error());

@@ -51,6 +51,7 @@ ELSEWHERE = {
     "clustd host may-stop": "tst_systemd_instances",
     "clustd host may-stop --reboot": "tst_systemd_instances",
     "clustd host update": "tst_host_update_turns",
+    "systemctl stop clustd-update": "tst_host_update_turns",
     "systemctl start clustd-patch": "tst_patching",
     "clustd host is-back": "tst_systemd_instances",
     "clustd host list": "tst_systemd_instances",

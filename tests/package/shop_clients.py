@@ -10,7 +10,7 @@ import time
 ITEMS = itertools.count()
 # The number of clients, whether they keep their connection, and the seconds that a request takes to send.
 KINDS = ((4, True, 0), (3, False, 0), (2, True, 1), (3, False, 3))
-PAUSE = 0.2
+PAUSE = 0.5
 
 
 class Shoppers:

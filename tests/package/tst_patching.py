@@ -134,6 +134,8 @@ def the_timers_fire_at_once(site):
             site.start_timers()
             site.await_rest(boots)
         check("a host lacks the upgrade", site.updated() == site.machines)
+        for host in site.machines:
+            expect(host, "! grep 'reboot-required, rebooting' /var/log/unattended-upgrades/unattended-upgrades.log")
 
 
 def the_script_reboots_all_hosts(site):

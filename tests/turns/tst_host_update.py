@@ -68,10 +68,35 @@ def only_ctrl_c_before_the_command_cancels(site):
         await_phase(second, "leaving")
         os.killpg(cancelled.pid, signal.SIGINT)
         finish(cancelled, 6, "cancelled. Nothing was changed")
+        cancelled = begin(second, f"{UPDATE} '{COMMAND}'")
+        await_phase(second, "leaving")
+        expect(second, "systemctl stop clustd-update")
+        finish(cancelled, 6, "cancelled. Nothing was changed")
         expect(first, f"{UPDATE} --wait 0s true", 7, "an earlier update is still running")
         expect(first, "systemctl daemon-reexec; systemctl restart clustd")
     expect(first, f"{UPDATE} --follow", text="the host is updated")
     check("the command has run elsewhere", site.take_commands() == [first])
+    site.expect_states({})
+
+
+def a_request_does_not_outlast_a_slow_boot(site):
+    host = site.roles()[1]
+    expect(host, "systemd-run --no-block --unit slow --property Type=oneshot --property Before=clustd-update.service sleep infinity")
+    expect(host, f"{UPDATE} --wait 0s '{COMMAND}'", 7, "has not started")
+    expect(host, f"systemctl stop slow; systemctl start clustd-update; {UPDATE} --follow", 7)
+    check("the command has run", not site.take_commands())
+
+
+def a_master_whose_own_test_fails_is_repaired(site):
+    master = site.roles()[0]
+    expect(master, f"{UPDATE} --verify 'test -e /run/cured' 'touch /run/cured'", text="the host is updated")
+
+
+def a_full_disk_is_reported(site):
+    host = site.roles()[1]
+    expect(host, "mount -t tmpfs -o size=1m,mode=700 tmpfs /var/lib/clustd-update")
+    expect(host, f"{UPDATE} 'cat /dev/zero >/var/lib/clustd-update/ballast'", 1, "the command has failed")
+    expect(host, "systemctl stop clustd-update; umount /var/lib/clustd-update; clustd maintenance off --all")
     site.expect_states({})
 
 
@@ -185,10 +210,10 @@ def one_machine_needs_consent(site):
 
 STORIES = {
     "turns": [three_hosts_run_a_worker, bad_requests_change_nothing, all_hosts_ask_at_once, only_ctrl_c_before_the_command_cancels,
-              a_test_must_pass_many_times_in_a_row, one_machine_needs_consent],
+              a_request_does_not_outlast_a_slow_boot, a_full_disk_is_reported, a_test_must_pass_many_times_in_a_row, one_machine_needs_consent],
     "failures": [three_hosts_run_a_worker, a_failed_command_keeps_the_turn_until_it_is_given_up, the_holder_ends_an_outage_only_after_its_command,
                  a_power_cut_before_the_command_undoes_the_turn, a_power_cut_in_the_command_is_reported, no_reboot_follows_a_fault,
-                 a_power_cut_after_the_command_ends_in_service],
+                 a_power_cut_after_the_command_ends_in_service, a_master_whose_own_test_fails_is_repaired],
 }
 
 if __name__ == "__main__":

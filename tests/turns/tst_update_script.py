@@ -159,7 +159,7 @@ def a_failed_successor_returns_the_service(site):
 
 
 def the_update_may_be_the_cure(site):
-    """The test fails until the last move."""
+    """The test fails until the service has moved."""
     master, first, _ = site.roles()
     site.update([master, first], "--no-reboot", "--verify", is_master(first), command=f"{COMMAND}; echo true >/etc/release", text="may be the cure")
     site.expect([first, master])
