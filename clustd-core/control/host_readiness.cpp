@@ -110,9 +110,9 @@ QStringList unfinishedUpdatesOfOthers(const ClusterStatus &status)
 {
     QStringList obstacles;
     for (const NodeRow &node : status.nodes) {
-        if (node.updateStage != election::UpdateStage::None && node.id == status.self)
+        if (blocksUpdates(node.updateStage) && node.id == status.self)
             return {};
-        if (node.updateStage != election::UpdateStage::None)
+        if (blocksUpdates(node.updateStage))
             obstacles << (node.updateStage == election::UpdateStage::Stopped
                     ? u"the update of %1 has stopped"_s
                     : u"the update of %1 has not finished"_s)

@@ -252,7 +252,10 @@ QString statusDetails(const ClusterStatus &status)
                     : isOfUpdate(node.maintenanceKind) ? u"after a stopped update "_s
                                                        : QString(),
                 order);
-        if (!isOfUpdate(node.maintenanceKind) && node.updateStage != election::UpdateStage::None)
+        if (node.updateStage == election::UpdateStage::Withdrawn)
+            text += u"the update of %1 was withdrawn, because the service could not leave it\n"_s
+                        .arg(printable(node.id));
+        if (!isOfUpdate(node.maintenanceKind) && blocksUpdates(node.updateStage))
             text += u"the update of %1 has %2, and no other host is updated meanwhile\n"_s.arg(
                 printable(node.id),
                 node.updateStage == election::UpdateStage::Stopped ? u"stopped" : u"not finished");

@@ -9,13 +9,27 @@ namespace clustd::election {
 enum class UpdateStage {
     None,
     Running, ///< The update may have changed the host, and has not proved yet that it works.
-    Stopped ///< The update has failed since.
+    Stopped, ///< The update has failed since.
+    /// The service could not leave this host, which is unchanged. The fault may be on the others,
+    /// so this stage is only reported.
+    Withdrawn
 };
 
 /// Returns the stages' names on disk and on the wire, in the order of the enumeration.
-[[nodiscard]] constexpr std::array<const char *, 3> namesOf(UpdateStage /*type*/)
+[[nodiscard]] constexpr std::array<const char *, 4> namesOf(UpdateStage /*type*/)
 {
-    return {"none", "running", "stopped"};
+    return {"none", "running", "stopped", "withdrawn"};
+}
+
+[[nodiscard]] constexpr bool blocksUpdates(UpdateStage stage)
+{
+    return stage == UpdateStage::Running || stage == UpdateStage::Stopped;
+}
+
+/// Returns whether the end of a maintenance clears @p stage.
+[[nodiscard]] constexpr bool hasFailed(UpdateStage stage)
+{
+    return stage == UpdateStage::Stopped || stage == UpdateStage::Withdrawn;
 }
 
 } // namespace clustd::election

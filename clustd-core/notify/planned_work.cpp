@@ -38,7 +38,9 @@ bool contains(const auto &codes, const QString &code)
 
 control::AlarmRow unfinishedUpdateOf(const NodeRow &node)
 {
-    const QString fact = control::isInRollingUpdate(node)
+    const QString fact = node.updateStage == election::UpdateStage::Withdrawn
+        ? u"the update of %1 was withdrawn, because the service could not move to another machine and work there"_s
+        : control::isInRollingUpdate(node)
         ? u"a rolling update has left %1 in maintenance"_s
         : u"the update of %1 has not proved that the service works, and blocks other updates"_s;
     const QString log = node.updateStage == election::UpdateStage::None
@@ -86,7 +88,7 @@ void PlannedWork::observe(const ClusterStatus &status, Instant now, const QDateT
                 || now - maintenance.reachableAt > kDowntimeMax
             : QDateTime::fromString(order.until, Qt::ISODateWithMs) < utc;
         const bool hasStopped = hasUpdate
-            ? node.updateStage == election::UpdateStage::Stopped
+            ? hasFailed(node.updateStage)
             : node.maintenanceKind == election::MaintenanceKind::StoppedUpdate;
         if (!isOverdue && !hasStopped) {
             maintenance.plannedAt = now;

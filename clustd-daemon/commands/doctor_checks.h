@@ -17,7 +17,7 @@ using provisioning::examineDrivers;
 using provisioning::factOf;
 
 [[nodiscard]] QList<Finding> examineClock();
-/// Whether Debian's unattended upgrades take this host down without a turn.
+/// Whether Debian's unattended upgrades take this host down without a turn, or have failed.
 [[nodiscard]] QList<Finding> examineUnattendedUpgrades();
 /// Rights that the guard wants: locked memory and real-time priority.
 [[nodiscard]] QList<Finding> examineRights();

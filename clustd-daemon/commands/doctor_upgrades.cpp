@@ -22,6 +22,9 @@ QList<Finding> examineUnattendedUpgrades()
         list.push_back({u"upgrades"_s, Health::Warning,
             u"unattended upgrades install packages at each shutdown, and nothing tests them"_s,
             u"turn off Unattended-Upgrade::InstallOnShutdown in /etc/apt/apt.conf.d"_s});
+    if (provisioning::systemctl({u"is-failed"_s, u"clustd-patch.service"_s}))
+        list.push_back({u"upgrades"_s, Health::Warning,
+            u"the last run of clustd-patch has failed"_s, u"see 'journalctl -u clustd-patch'"_s});
     return list;
 }
 

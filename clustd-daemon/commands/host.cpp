@@ -76,7 +76,7 @@ QList<std::pair<QString, QString>> describeInstance(
 election::UpdateStage updateStageOf(const control::NodeRow &node)
 {
     using enum election::UpdateStage;
-    if (node.updateStage != None || !isOfUpdate(node.maintenanceKind))
+    if (blocksUpdates(node.updateStage) || !isOfUpdate(node.maintenanceKind))
         return node.updateStage;
     return node.maintenanceKind == election::MaintenanceKind::Update ? Running : Stopped;
 }

@@ -260,7 +260,7 @@ ExitCode HostMaintenance::request(Step &step)
     // For a follower that is not in maintenance, the request `off` would only reset the back-off
     // that delays a failback (R6).
     if (step.isSpared() || (!isOn && !step.self.maintenance && !step.isMaster())) {
-        const bool endsUpdate = !isOn && step.self.updateStage == election::UpdateStage::Stopped;
+        const bool endsUpdate = !isOn && hasFailed(step.self.updateStage);
         const Result<void> ended
             = endsUpdate ? step.instance.send(u"update_none"_s) : Result<void>();
         return ended ? ExitCode::Done : report(ended.error(), m_arguments);

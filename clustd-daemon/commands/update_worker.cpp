@@ -116,6 +116,7 @@ private:
     QString m_shownObstacle;
     std::optional<DeferredSignals> m_signals{std::in_place};
     bool m_wasCancelled = false; ///< systemd may be waiting for this process to end.
+    bool m_hasMoveFailed = false;
     bool m_isSaved = true;
     bool m_wasTestFailing = false; ///< It has failed before this host has handed over.
 };
@@ -287,6 +288,7 @@ Result<void> UpdateWorker::awaitTurn(const QDeadlineTimer &limit)
             withAcceptedLosses(maintenanceOf(MaintenanceKind::Update), m_arguments));
         if (code == ExitCode::Done)
             return {};
+        m_hasMoveFailed = code != ExitCode::NoMaster && !m_job.masters.empty();
         if (code != ExitCode::NoMaster || limit.hasExpired())
             return fail(code == ExitCode::NoMaster ? ErrorCode::Timeout : ErrorCode::Refused, {},
                 DeferredSignals::isInterrupted() ? u"the update was cancelled"_s
@@ -309,7 +311,9 @@ Result<void> UpdateWorker::leaveService(bool isRepair)
             const QString why = control::whyNotServed(status);
             return why.isEmpty() ? QStringList() : QStringList{why};
         };
-        if (const Result<void> watched = observe(kSuccessorWatch, isServed); !watched)
+        const Result<void> watched = observe(kSuccessorWatch, isServed);
+        m_hasMoveFailed = !watched;
+        if (!watched)
             return DeferredSignals::isInterrupted()
                 ? watched
                 : fail(ErrorCode::Refused, {},
@@ -325,8 +329,7 @@ ExitCode UpdateWorker::begin()
     bool isRepair = false;
     for (const HostInstance &instance : m_instances) {
         const NodeRow self = selfOf(instance.status().value_or(ClusterStatus()));
-        isRepair
-            = isRepair || self.updateStage != UpdateStage::None || isOfUpdate(self.maintenanceKind);
+        isRepair = isRepair || blocksUpdates(self.updateStage) || isOfUpdate(self.maintenanceKind);
     }
     if (result && isRepair)
         result = setStage(UpdateStage::Running);
@@ -382,9 +385,8 @@ ExitCode UpdateWorker::abandon()
         const ClusterStatus status = instance.status().value_or(ClusterStatus());
         const NodeRow self = selfOf(status);
         const bool wasMaster = isSameBoot && m_job.masters.contains(instance.name);
-        isRepair = isRepair || self.updateStage != UpdateStage::None;
-        if (isOfUpdate(self.maintenanceKind)
-            && (wasMaster || self.updateStage == UpdateStage::None)) {
+        isRepair = isRepair || blocksUpdates(self.updateStage);
+        if (isOfUpdate(self.maintenanceKind) && (wasMaster || !blocksUpdates(self.updateStage))) {
             if (const Result<void> ended = instance.send(u"maintenance"_s, {{u"on"_s, false}});
                 !ended)
                 return stop(ended.error());
@@ -403,6 +405,8 @@ ExitCode UpdateWorker::abandon()
     }
     if (isRepair)
         return stop({ErrorCode::Refused, {}, m_job.result, {}});
+    if (m_hasMoveFailed && !m_wasCancelled)
+        static_cast<void>(setStage(UpdateStage::Withdrawn));
     return end(m_job.code, m_job.result + u". Nothing was changed"_s);
 }
 
@@ -530,7 +534,7 @@ ExitCode UpdateWorker::watch()
         for (const HostInstance &instance : m_instances) {
             const Result<ClusterStatus> status = instance.status();
             const NodeRow self = selfOf(status.value_or(ClusterStatus()));
-            isBlocking = isBlocking || !status || self.updateStage != UpdateStage::None
+            isBlocking = isBlocking || !status || blocksUpdates(self.updateStage)
                 || isOfUpdate(self.maintenanceKind);
             isBack = isBack && status && control::obstaclesToBeingBack(*status).isEmpty();
             const bool isReleased = status && isNeeded(*status);

@@ -20,6 +20,7 @@ class Shoppers:
         self.address = address
         self.confirmed = []
         self.failures = []
+        self.replies = collections.Counter()  # Each names the host that has sent it.
         self.slowest = 0  # Seconds, without the time for sending.
         self._is_over = threading.Event()
         self._threads = [threading.Thread(target=self._shop, args=kind[1:], daemon=True) for kind in KINDS for _ in range(kind[0])]
@@ -54,7 +55,7 @@ class Shoppers:
         began = time.monotonic()
         connection.send(item[1:].encode())
         reply = connection.getresponse()
-        reply.read()
+        self.replies[reply.read().decode()] += 1
         self.slowest = max(self.slowest, time.monotonic() - began)
         if reply.status != http.HTTPStatus.OK:
             raise http.client.HTTPException(reply.status)

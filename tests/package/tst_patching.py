@@ -107,6 +107,8 @@ class Site:
         with Shoppers(VIP) as shoppers:
             until("the first orders are confirmed", lambda: len(shoppers.confirmed) > 30 or shoppers.failures)
             yield
+            shoppers.replies.clear()
+            until("all hosts serve again", lambda: all(shoppers.replies[f"served by {host.name}\n"] > 10 for host in self.machines))
         lost, doubled = shoppers.count_faults(expect(self.master_of("db"), "runuser -l postgres -c \"psql -XAtc 'TABLE orders' app\"").split())
         print(f"  {title}: {len(shoppers.failures)} of {len(shoppers.confirmed) + len(shoppers.failures)} requests failed in {time.monotonic() - began:.0f} s; "
               f"the slowest took {shoppers.slowest:.1f} s; {lost} rows were lost, and {doubled} doubled", flush=True)
@@ -179,12 +181,20 @@ def needrestart_upgrades_named_instances(site):
     site.await_rest(site.boots())
 
 
+def a_dead_repository_stops_no_upgrade(site):
+    host = next(host for host in site.machines if host not in (site.master_of("db"), site.master_of("web")))
+    site.publish("true")
+    source = "/etc/apt/sources.list.d/dead.list"
+    expect(host, f"echo 'deb file:/missing stable main' >{source}; ! systemctl start clustd-patch; rm {source}; clustd -i web doctor | grep upgrades", text="has failed")
+    check("the host lacks the upgrade", site.updated() == [host])
+
+
 def a_broken_package_reaches_one_host(site):
     """The first release fails to install, also when the timer tries again. The second installs, but fails the test."""
     def stopped():
         return [host for host in site.machines if ask(host, "clustd host list --json | grep '\"update\":\"stopped'")]
 
-    boots = site.boots()
+    boots, versions = site.boots(), {host: expect(host, "dpkg-query -W -f '${Version}' shop") for host in site.machines}
     site.publish("false")
     site.start_timers()
     first, = until("an update stops", stopped)
@@ -193,8 +203,8 @@ def a_broken_package_reaches_one_host(site):
     expect(first, "! systemctl start clustd-patch; clustd host update --follow", 1, "the --verify command has failed")
     for host in set(site.machines) - {first}:
         until(f"{host} waits", functools.partial(ask, host, f"grep 'the update of {first.name} has stopped' /var/lib/clustd-update/log"))
-        expect(host, f"dpkg-query -W -f '${{Version}}' shop | grep -x {site.version - 2}")
-        expect(host, "systemctl stop clustd-patch; systemctl kill --kill-who=main -s INT clustd-update; ! clustd host update --follow")
+        expect(host, f"dpkg-query -W -f '${{Version}}' shop | grep -x {versions[host]}")
+        expect(host, "systemctl stop clustd-patch; systemctl stop clustd-update; ! clustd host update --follow")
     expect(first, "sed -i s/500/200/ /opt/shop.py; systemctl restart shop")
     until("the test passes again", lambda: not stopped())
     check("a host has rebooted", site.boots() == boots)
@@ -214,7 +224,7 @@ def no_host_reboots_while_one_is_dead(site):
 
 
 STORY = [follows_the_tutorial, the_timers_fire_at_once, the_script_reboots_all_hosts, the_master_is_rebooted_plainly, without_an_upgrade_no_turn_is_taken,
-         needrestart_upgrades_named_instances, a_broken_package_reaches_one_host, no_host_reboots_while_one_is_dead]
+         needrestart_upgrades_named_instances, a_dead_repository_stops_no_upgrade, a_broken_package_reaches_one_host, no_host_reboots_while_one_is_dead]
 
 
 def main():

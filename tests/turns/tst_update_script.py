@@ -5,18 +5,19 @@
 
 Only ssh is a stand-in. Exit codes: 0 passed, 1 failed, 77 not possible here."""
 
+import functools
 import os
 import shlex
 import signal
 import sys
 
 import update_site
-from rig import debian_host
+from rig import debian_host, hosts
 from rig.checks import check
 from rig.shell import expect, invite, status, until
 from update_site import COMMAND, begin, finish, holding, phase_of, state_of, succeeds
 
-STOPPED = ("stopped-update", "stopped")
+STOPPED, WITHDRAWN = ("stopped-update", "stopped"), (None, "withdrawn")
 NEEDS_CONSENT = """#!/bin/bash
 [[ $1 != switchover || $* == *--accept-slot-loss* ]] && exec /usr/bin/clustd "$@"
 echo '{"needs_consent":true}'; echo 'clustd: a slot is lost' >&2; exit 1
@@ -97,6 +98,10 @@ def the_master_is_last_and_moves_once(site):
     reporting = site.lab.add_host()
     reporting.boot()
     expect(reporting, f"{invite(master)} --yes; clustd status --wait 1m; clustd maintenance on --kind reporting")
+    for host in (*site.machines, reporting):
+        until(f"{host} lists the replica", functools.partial(succeeds, host, f"grep {reporting.name} {hosts.CONFIG}"))
+        expect(host, f"sed -i '/{reporting.name}/s/}}/, role: standby}}/' {hosts.CONFIG}; clustd reload")
+    site.await_rest()
     term, boots = status(master)["term"], (master.boots + 1, first.boots + 1)
     site.update([master, first, reporting], "--verify", 'echo "$CLUSTD_HOST" >>/exchange/tests')
     site.expect([first, reporting, master])
@@ -132,6 +137,7 @@ def a_killed_run_is_completed_with_the_stopped_host_first(site):
 def a_failed_test_returns_the_service(site):
     master, first, _ = site.roles()
     site.update([master], "--no-reboot", "--verify", is_master(master), code=1, text=f"{master.address} is left as master, not in maintenance")
+    site.expect([], {master: WITHDRAWN})
     script = site.start([master], "--no-reboot", "--verify", is_master(master))
     until("the service has moved", lambda: status(first).get("master") not in (None, master.name))
     os.killpg(script.pid, signal.SIGINT)
@@ -155,7 +161,7 @@ def a_failed_successor_returns_the_service(site):
         expect(host, "echo false >/etc/release; ! systemctl -q is-active worker || systemctl kill worker")
     finish(script, 1, "the service has failed on its new master")
     check("the service has not returned", site.roles()[0] is master)
-    site.expect([])
+    site.expect([], {master: WITHDRAWN})
 
 
 def the_update_may_be_the_cure(site):

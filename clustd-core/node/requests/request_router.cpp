@@ -76,6 +76,7 @@ const QHash<QString, decltype(&handleResetFailedRequest)> &localRequestHandlers(
         {u"reset_failed"_s, &handleResetFailedRequest}, {u"survey"_s, &handleSurveyRequest},
         {u"update_running"_s, &handleUpdateStageRequest<election::UpdateStage::Running>},
         {u"update_stopped"_s, &handleUpdateStageRequest<election::UpdateStage::Stopped>},
+        {u"update_withdrawn"_s, &handleUpdateStageRequest<election::UpdateStage::Withdrawn>},
         {u"update_none"_s, &handleUpdateStageRequest<election::UpdateStage::None>},
         {u"file_digests"_s, &handleFileDigestsRequest},
         {u"unstated_risks"_s, &handleUnstatedRisksRequest}};

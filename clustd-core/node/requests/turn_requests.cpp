@@ -248,7 +248,7 @@ void TurnRequests::handleMaintenance(
 {
     if (!request.on) {
         release();
-        if (m_parts.settings.current().updateStage == UpdateStage::Stopped)
+        if (hasFailed(m_parts.settings.current().updateStage))
             setUpdateStage(UpdateStage::None, [](const auto &) {});
     }
     // A new reason or end does not give the turn away, because the host may still go down.

@@ -355,6 +355,8 @@ private Q_SLOTS:
         QCOMPARE(unfinishedUpdatesOfOthers(status), QStringList());
         status.self = u"cm-3"_s;
         QCOMPARE(unfinishedUpdatesOfOthers(status).size(), 2);
+        status.nodes[0].updateStage = Stage::Withdrawn;
+        QCOMPARE(unfinishedUpdatesOfOthers(status).size(), 1);
     }
 
     void anUpdatedHostIsNeededOnlyIfItsMaintenanceCouldProlongAnOutage()
