@@ -131,6 +131,8 @@ QStringList obstaclesToUpdate(const ClusterStatus &status)
             obstacles << u"%1 is unreachable"_s.arg(node.name());
         else if (!node.supportsUpdates)
             obstacles << u"%1 runs a version of clustd without 'host update'"_s.arg(node.id);
+        else if (node.claimedKind == election::MaintenanceKind::Leaving)
+            obstacles << u"%1 is leaving"_s.arg(node.id);
         else if (holdsTurn(node) && !isInRollingUpdate(node))
             obstacles << u"%1 has its turn"_s.arg(node.id);
     }

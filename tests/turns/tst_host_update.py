@@ -199,6 +199,15 @@ def a_power_cut_after_the_command_ends_in_service(site):
     site.expect_states({})
 
 
+def a_host_that_shuts_down_counts_as_lost(site):
+    _, first, second = site.roles()
+    expect(first, "clustd host may-stop --wait 1m")
+    expect(second, "clustd host announce-shutdown")
+    expect(first, "clustd host may-stop", 6, second.name)
+    expect(second, "systemctl restart clustd")
+    expect(first, "clustd host may-stop --wait 1m")
+
+
 def one_machine_needs_consent(site):
     host = site.lab.add_host()
     host.boot()
@@ -210,7 +219,8 @@ def one_machine_needs_consent(site):
 
 STORIES = {
     "turns": [three_hosts_run_a_worker, bad_requests_change_nothing, all_hosts_ask_at_once, only_ctrl_c_before_the_command_cancels,
-              a_request_does_not_outlast_a_slow_boot, a_full_disk_is_reported, a_test_must_pass_many_times_in_a_row, one_machine_needs_consent],
+              a_request_does_not_outlast_a_slow_boot, a_full_disk_is_reported, a_test_must_pass_many_times_in_a_row,
+              a_host_that_shuts_down_counts_as_lost, one_machine_needs_consent],
     "failures": [three_hosts_run_a_worker, a_failed_command_keeps_the_turn_until_it_is_given_up, the_holder_ends_an_outage_only_after_its_command,
                  a_power_cut_before_the_command_undoes_the_turn, a_power_cut_in_the_command_is_reported, no_reboot_follows_a_fault,
                  a_power_cut_after_the_command_ends_in_service, a_master_whose_own_test_fails_is_repaired],

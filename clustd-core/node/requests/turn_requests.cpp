@@ -73,7 +73,8 @@ EtcdTurns *TurnRequests::etcd()
 void TurnRequests::showClaim(control::ClusterStatus &status) const
 {
     control::NodeRow &self = *std::ranges::find(status.nodes, status.self, &control::NodeRow::id);
-    if (m_absenceCount > 0 || m_parts.sources.self.clock.now() < m_absentUntil) {
+    if (m_absenceCount > 0 || m_parts.sources.self.isHostShuttingDown
+        || m_parts.sources.self.clock.now() < m_absentUntil) {
         self.claimedKind = MaintenanceKind::Leaving;
         return;
     }
@@ -335,6 +336,10 @@ std::optional<EtcdTurns::Turn> TurnRequests::ownTurn() const
     const storage::Maintenance &stored = m_parts.settings.current().maintenance;
     if (holdsTurn())
         return EtcdTurns::Turn{stored.kind, stored.until};
+    // H5: etcd forgets the rest of an absent machine.
+    if (const UpdateStage stage = m_parts.settings.current().updateStage; blocksUpdates(stage))
+        return EtcdTurns::Turn{
+            hasFailed(stage) ? MaintenanceKind::StoppedUpdate : MaintenanceKind::Update};
     return isGranted() ? std::optional(EtcdTurns::Turn{m_attempt->request.kind}) : std::nullopt;
 }
 

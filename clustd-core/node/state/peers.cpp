@@ -160,11 +160,9 @@ void Peers::expire(const NodeId &machine)
     if (known == m_statusByMachine.end())
         return;
     known->second.lastSeenAt = QDateTime::currentDateTimeUtc();
-    // R9, H5: a machine that holds data or is being updated is missed while it reboots, but not
-    // after `clustd leave`.
+    // R9: a machine that holds data is missed while it reboots, but not after `clustd leave`.
     const PeerDetail &detail = known->second.detail;
-    const bool isMissed = (std::ranges::any_of(detail.checks, &CheckReportRow::isRedundancy)
-                              || detail.updateStage != election::UpdateStage::None)
+    const bool isMissed = std::ranges::any_of(detail.checks, &CheckReportRow::isRedundancy)
         && detail.maintenance.kind != election::MaintenanceKind::Leaving;
     if (detail.isShuttingDown && !isMissed)
         m_statusByMachine.erase(known);
@@ -176,8 +174,11 @@ void Peers::expire(const NodeId &machine)
 bool Peers::forgetTurnOf(const NodeId &machine)
 {
     const auto known = m_statusByMachine.find(machine);
-    if (known == m_statusByMachine.end() || !isTurn(known->second.detail.maintenance.kind))
+    if (known == m_statusByMachine.end())
         return false;
+    const bool wasBlocking = blocksUpdates(std::exchange(known->second.detail.updateStage, {}));
+    if (!isTurn(known->second.detail.maintenance.kind))
+        return wasBlocking;
     known->second.detail.maintenance.kind = election::MaintenanceKind::Plain;
     return true;
 }

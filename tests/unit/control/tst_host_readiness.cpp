@@ -335,6 +335,7 @@ private Q_SLOTS:
             {u"cm-5 is unreachable"_s, [](NodeRow &node) { node.link = u"down"_s; }},
             {u"cm-5 runs a version of clustd without 'host update'"_s,
                 [](NodeRow &node) { node.supportsUpdates = false; }},
+            {u"cm-5 is leaving"_s, [](NodeRow &node) { node.claimedKind = Kind::Leaving; }},
             {u"cm-5 has its turn"_s, [](NodeRow &node) { beginMaintenance(node, Kind::Host); }},
             {u"the update of cm-5 has not finished"_s,
                 [](NodeRow &node) { node.updateStage = Stage::Running; }},
