@@ -51,6 +51,10 @@ Result<void> checkUpdateUsage(const Arguments &arguments)
         if (const auto span = arguments.duration(option); !span)
             return fail(span.error());
     }
+    for (const QString &command : {arguments.positional(1), arguments.value(u"verify"_s)}) {
+        if (const auto parsed = provisioning::runProgram({u"bash"_s, u"-nc"_s, command}); !parsed)
+            return fail(ErrorCode::Usage, {}, parsed.error().what, u"correct the syntax"_s);
+    }
     if (const auto reason = arguments.reason(); !reason)
         return fail(reason.error());
     if (::geteuid() != 0)

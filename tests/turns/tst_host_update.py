@@ -34,7 +34,7 @@ def three_hosts_run_a_worker(site):
 def bad_requests_change_nothing(site):
     host = site.machines[1]
     for words, text in (("--reboot --reboot-if-required", "contradicts"), ("--timeout soon", "--timeout"), ("--verify ''", "is empty"),
-                        ("-i web", "all instances"), ("--ignore-maintenance", "not valid"), ("--follow true", "begins no update")):
+                        ("'if true'", "syntax"), ("-i web", "all instances"), ("--ignore-maintenance", "not valid"), ("--follow true", "begins no update")):
         expect(host, f"{UPDATE} {words}", 2, text)
     expect(host, f"setpriv --reuid=clustd --regid=clustd --clear-groups {UPDATE} true", 5, "only root")
     expect(host, f"{UPDATE} --follow", text="has had no update")

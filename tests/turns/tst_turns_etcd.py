@@ -157,6 +157,17 @@ def the_turn_outlasts_the_holders_daemon(cluster):
     cluster.end_turns([holder])
 
 
+def a_stopped_update_is_recorded_without_a_maintenance(cluster):
+    machine = cluster.followers()[0]
+    cluster.stop(machine)
+    (cluster.path(machine, "state") / "settings.json").write_text('{"schema": 1, "update": "stopped"}')
+    cluster.start(machine)
+    cluster.await_recorded([machine])
+    cluster.expect_kinds({})
+    cluster.end_turns([machine])
+    cluster.await_recorded([])
+
+
 def the_turn_of_an_absent_holder_is_freed(cluster):
     holder = stop_a_holder(cluster)
     others = cluster.others(holder)
@@ -167,7 +178,7 @@ def the_turn_of_an_absent_holder_is_freed(cluster):
 
 STORY = [three_hosts_may_stop, one_of_three_gets_the_turn, the_key_lists_the_holder_until_its_turn_ends, a_dead_member_stops_the_other_hosts_at_once,
          a_host_is_back_only_with_its_member, the_turn_of_another_cluster_counts_until_it_is_freed, the_turn_outlasts_the_holders_daemon,
-         the_turn_of_an_absent_holder_is_freed]
+         a_stopped_update_is_recorded_without_a_maintenance, the_turn_of_an_absent_holder_is_freed]
 
 if __name__ == "__main__":
     sys.exit(turn_cluster.play(__doc__, {3: STORY}, failover_within="8s", cluster_type=EtcdCluster, programs=("etcd", "etcdctl")))
