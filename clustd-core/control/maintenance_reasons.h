@@ -9,7 +9,7 @@
 namespace clustd::control {
 
 [[nodiscard]] election::MaintenanceKind kindOfReason(const QString &reason);
-/// The same for a maintenance that is known to be a turn.
+/// Returns the kind of a maintenance that is known to be a turn.
 [[nodiscard]] election::MaintenanceKind turnKindOfReason(const QString &reason);
 /// Returns @p reason with a mark by which people and those releases recognise a turn.
 [[nodiscard]] QString markAsWholeHost(const QString &reason);

@@ -9,9 +9,9 @@ enum class MaintenanceKind {
     Plain,
     Reporting, ///< It is a replica that is never promoted.
     Leaving, ///< `clustd leave` has begun there.
-    Host, ///< Its whole host may go down.
-    Update, ///< The same, during a rolling update.
-    StoppedUpdate ///< A rolling update has failed there, or was cancelled.
+    Host, ///< The whole host may go down.
+    Update, ///< The host may go down for an update.
+    StoppedUpdate ///< An update has failed there, or was cancelled.
 };
 
 /// Returns the kinds' names on disk, on the wire and in commands, in the order of the enumeration.

@@ -18,9 +18,9 @@ inline constexpr unsigned kAcknowledges = 1U << 0U;
 inline constexpr unsigned kVotes = 1U << 1U;
 inline constexpr unsigned kCampaigns = 1U << 2U;
 inline constexpr unsigned kServes = 1U << 3U; ///< The service would work there.
-/// Its database has the master's writes, and confirms new ones.
+/// The machine's database has the master's writes, and confirms new ones.
 inline constexpr unsigned kReplicates = 1U << 4U;
-/// Its database applies them. A change of master restores that.
+/// That database applies the writes. A change of master restores that.
 inline constexpr unsigned kReplays = 1U << 5U;
 
 /// A condition that costs a machine some abilities. survival.cpp says which.
@@ -37,9 +37,9 @@ enum class Impairment {
     BlocksElection, ///< D1: it is in maintenance, and refuses all candidates if it is ahead.
     Lagging, ///< D6, D12
     ReplicaStopped, ///< D15
-    ReplicaDown, ///< Its database has failed, or still lacks its first base backup.
+    ReplicaDown, ///< The database has failed, or still lacks its first base backup.
     ReplicaRefuses, ///< D11, J1: its database does not follow the master.
-    NoCopy, ///< Its database is starting or under repair.
+    NoCopy, ///< The database is starting or under repair.
     NotStreaming,
     ReplayBlocked,
     FailedStart, ///< R3: the last run there has failed. Only the next start can prove a repair.

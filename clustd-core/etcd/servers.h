@@ -58,7 +58,7 @@ public:
 
     /// Tests whether @p server is part of etcd's quorum. This needs no login.
     void probe(qsizetype server, Done done);
-    /// The same for any server, with this object's certificates.
+    /// Probes any server, with this object's certificates.
     void probe(const QUrl &server, Done done);
 
     using LoggedIn = std::function<void(const Result<void> &)>;

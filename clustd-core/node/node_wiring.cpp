@@ -430,6 +430,7 @@ void Node::connectPeople()
     p.requests.onShutdown([this] { announceShutdown(); });
     connect(&p.persistentSettings, &PersistentSettings::changed, this,
         [&p, told = p.persistentSettings.current().updateStage]() mutable {
+            p.http.publish();
             const election::UpdateStage stage = p.persistentSettings.current().updateStage;
             if (std::exchange(told, stage) != stage)
                 p.reporter.noteFact();

@@ -77,7 +77,7 @@ public:
     /// is no usable link to it.
     [[nodiscard]] bool askApproval(
         const NodeId &master, const ApprovalRequest &request, const Reply &reply);
-    /// The same for the request `get_cluster`.
+    /// Asks @p machine for its status. Returns false if it is not connected.
     [[nodiscard]] bool askStatus(const NodeId &machine, const Reply &reply);
 
     [[nodiscard]] bool hasSubscribedClients() const;

@@ -63,6 +63,7 @@ target_sources(clustd_daemon PRIVATE
     commands/update_job.cpp
     commands/update_test.cpp
     commands/update_worker.cpp
+    commands/updated_host.cpp
     commands/upgrade.cpp
     commands/watch.cpp
     commands/whatif.cpp

@@ -1,6 +1,6 @@
-#include "commands/host_instances.h"
 #include "commands/host_update.h"
 #include "commands/measured_switchover.h"
+#include "commands/updated_host.h"
 #include "control/successors.h"
 #include "output.h"
 #include "util/find_by.h"
@@ -41,10 +41,8 @@ ExitCode announceShutdown(const Arguments &arguments)
             printNote(sent.error().text());
             continue;
         }
-        const control::ClusterStatus status = instance.status().value_or(control::ClusterStatus());
-        const control::NodeRow *self = status.find(status.self);
         announced.push_back(instance);
-        rows.push_back(self != nullptr ? *self : control::NodeRow());
+        rows.push_back(selfOf(instance.status()));
         hasLeftBefore = hasLeftBefore && control::holdsTurn(rows.back());
     }
     // A host that has its turn has already waited for its requests.

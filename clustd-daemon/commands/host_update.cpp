@@ -47,8 +47,9 @@ Result<void> checkUpdateUsage(const Arguments &arguments)
     if (arguments.isSet(u"follow"_s) && arguments.positional().size() > 1)
         return fail(
             ErrorCode::Usage, u"--follow"_s, u"begins no update"_s, u"remove the command"_s);
-    for (const QString &option : {u"wait"_s, u"timeout"_s}) {
-        if (const auto span = arguments.duration(option); !span)
+    for (const auto &span :
+        {arguments.duration(u"wait"_s), arguments.durationAboveZero(u"timeout"_s)}) {
+        if (!span)
             return fail(span.error());
     }
     for (const QString &command : {arguments.positional(1), arguments.value(u"verify"_s)}) {

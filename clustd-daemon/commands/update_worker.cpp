@@ -6,20 +6,18 @@
 #include "commands/measured_switchover.h"
 #include "commands/update_job.h"
 #include "commands/update_test.h"
+#include "commands/updated_host.h"
 #include "control/successors.h"
 #include "output.h"
 #include "plan_directory.h"
 #include "provisioning/deferred_signals.h"
 #include "provisioning/programs.h"
 #include "util/and_then.h"
-#include "util/duration_text.h"
-#include "util/enum_names.h"
 
 #include <QDeadlineTimer>
 #include <QFile>
 
 #include <algorithm>
-#include <map>
 
 #include <fcntl.h>
 
@@ -37,7 +35,6 @@ using std::chrono::milliseconds;
 
 /// clustd-update.service starts the installed program again after this exit code.
 constexpr auto kRestartUnit = ExitCode{75};
-constexpr auto kUpdatePollInterval = 500ms;
 /// A master lets waiting followers go first, by this time for each of its instances.
 constexpr auto kMasterDeference = 3s;
 /// A successor serves for 20 s before its predecessor changes. The maintenance has watched for 5 s.
@@ -46,21 +43,7 @@ constexpr auto kSuccessorWatch = 15s;
 constexpr auto kSettlingTime = 10s;
 /// The longest time in which clustd restarts a replica whose program was replaced.
 constexpr auto kReplicaRestartTimeout = 90s;
-/// A failover may take this much longer than `failover_within` before this host steps in.
-constexpr auto kOutageMargin = 3s;
-
-/// Returns false after a signal.
-bool pauseFor(milliseconds span)
-{
-    static_cast<void>(provisioning::waitUnlessInterrupted([] { return false; }, span));
-    return !DeferredSignals::isInterrupted();
-}
-
-NodeRow selfOf(const ClusterStatus &status)
-{
-    const NodeRow *self = status.find(status.self);
-    return self != nullptr ? *self : NodeRow();
-}
+constexpr auto kRebootTimeout = 10min;
 
 /// Such a master cannot go into maintenance. It gets this far only with --accept-downtime.
 bool hasNoPossibleSuccessor(const ClusterStatus &status)
@@ -78,7 +61,7 @@ public:
     UpdateWorker(UpdateJob job, const Arguments &arguments, std::vector<HostInstance> instances)
         : m_job(std::move(job))
         , m_arguments(arguments)
-        , m_instances(std::move(instances))
+        , m_host(std::move(instances))
         , m_test(arguments.value(u"verify"_s))
     {
     }
@@ -89,6 +72,8 @@ private:
     [[nodiscard]] ExitCode begin();
     [[nodiscard]] Result<void> leaveService(bool isRepair);
     [[nodiscard]] Result<void> awaitTurn(const QDeadlineTimer &limit);
+    [[nodiscard]] std::vector<HostInstance> chooseLeavingInstances();
+    [[nodiscard]] ExitCode giveUp(const Error &why);
     [[nodiscard]] ExitCode abandon();
     [[nodiscard]] Result<void> rebootIfDue();
     [[nodiscard]] Result<void> returnToService();
@@ -97,23 +82,17 @@ private:
     [[nodiscard]] ExitCode watch();
     [[nodiscard]] ExitCode end(ExitCode code, const QString &result);
 
-    [[nodiscard]] Result<void> await(const HostRule &rule, milliseconds limit);
     [[nodiscard]] Result<void> awaitPermission(const HostRule &further);
     [[nodiscard]] Result<void> observe(milliseconds span, const HostRule &rule);
-    [[nodiscard]] bool isNeeded(const ClusterStatus &status);
     [[nodiscard]] Result<void> enter(UpdatePhase phase);
-    [[nodiscard]] Result<void> setStage(UpdateStage stage) const;
-    [[nodiscard]] QCborMap maintenanceOf(MaintenanceKind kind) const;
     [[nodiscard]] milliseconds timeOption(const QString &name, milliseconds otherwise) const;
     [[nodiscard]] milliseconds timeout() const { return timeOption(u"timeout"_s, 10min); }
     [[nodiscard]] bool isRebootDue() const;
 
     UpdateJob m_job;
     const Arguments &m_arguments;
-    const std::vector<HostInstance> m_instances;
+    UpdatedHost m_host;
     UpdateTest m_test;
-    std::map<QString, QDeadlineTimer> m_outages; ///< By cluster; see isNeeded().
-    QString m_shownObstacle;
     std::optional<DeferredSignals> m_signals{std::in_place};
     bool m_wasCancelled = false; ///< systemd may be waiting for this process to end.
     bool m_hasMoveFailed = false;
@@ -133,12 +112,6 @@ bool UpdateWorker::isRebootDue() const
         || (m_arguments.isSet(u"reboot-if-required"_s) && QFile::exists(u"/run/reboot-required"_s));
 }
 
-QCborMap UpdateWorker::maintenanceOf(MaintenanceKind kind) const
-{
-    return {{u"on"_s, true}, {u"kind"_s, nameOfValue(kind)}, {u"reason"_s, m_job.reason},
-        {u"ignore_redundancy"_s, true}}; // The turn has judged the redundancy.
-}
-
 Result<void> UpdateWorker::enter(UpdatePhase phase)
 {
     m_job.phase = phase;
@@ -146,59 +119,6 @@ Result<void> UpdateWorker::enter(UpdatePhase phase)
     Result<void> saved = m_job.save();
     m_isSaved = saved.has_value();
     return saved;
-}
-
-/// One failure does not stop the other instances.
-Result<void> UpdateWorker::setStage(UpdateStage stage) const
-{
-    Result<void> result;
-    for (const HostInstance &instance : m_instances) {
-        if (Result<void> sent = instance.send(u"update_"_s + nameOfValue(stage)); !sent)
-            result = sent;
-    }
-    return result;
-}
-
-/// Returns whether the service has been down for longer than a failover explains.
-bool UpdateWorker::isNeeded(const ClusterStatus &status)
-{
-    const QString key = status.cluster + u'/' + status.clusterId;
-    if (!control::isUpdatedHostNeeded(status)) {
-        m_outages.erase(key);
-        return false;
-    }
-    return m_outages.try_emplace(key, milliseconds(status.failoverWithinMs) + kOutageMargin)
-        .first->second.hasExpired();
-}
-
-/// Fails after @p limit, after a signal, or as soon as the service needs this host.
-Result<void> UpdateWorker::await(const HostRule &rule, milliseconds limit)
-{
-    const QDeadlineTimer deadline(limit);
-    bool isOutage = false;
-    const auto find = [&](const ClusterStatus &status) {
-        isOutage = isNeeded(status) || isOutage;
-        return rule(status);
-    };
-    while (true) {
-        QStringList found = awaitNoObstacle(m_instances, find, 0s);
-        found.removeDuplicates();
-        const QString obstacles = found.join(u"; "_s);
-        if (DeferredSignals::isInterrupted())
-            return fail(ErrorCode::Refused, {}, u"the update was cancelled"_s);
-        if (obstacles.isEmpty())
-            return {};
-        if (isOutage)
-            return fail(ErrorCode::Refused, {}, u"the service is down: "_s + obstacles);
-        if (deadline.hasExpired())
-            return fail(ErrorCode::Timeout, {}, obstacles);
-        if (std::exchange(m_shownObstacle, found.first()) != found.first())
-            printOut(u"Waiting up to %1: %2\n"_s.arg(
-                readableDuration(
-                    std::chrono::ceil<std::chrono::seconds>(deadline.remainingTimeAsDuration())),
-                found.first()));
-        pauseFor(kUpdatePollInterval);
-    }
 }
 
 /// Waits until the host may go down in the turn that it holds.
@@ -214,7 +134,7 @@ Result<void> UpdateWorker::awaitPermission(const HostRule &further)
             ? QStringList()
             : control::obstaclesToStop(status, stopWaiversOf(m_arguments)) + further(status);
     };
-    Result<void> result = await(rule, timeout());
+    Result<void> result = m_host.await(rule, timeout());
     if (hasLostTurn)
         return fail(ErrorCode::Refused, {}, u"an administrator has changed the maintenance"_s);
     return result;
@@ -228,7 +148,7 @@ Result<void> UpdateWorker::observe(milliseconds span, const HostRule &rule)
     m_test = UpdateTest(
         std::exchange(m_wasTestFailing, false) ? QString() : m_arguments.value(u"verify"_s));
     do {
-        if (Result<void> held = await(rule, 1s); !held)
+        if (Result<void> held = m_host.await(rule, 1s); !held)
             return held;
         if (const Result<void> test = m_test.run();
             !test && settled.hasExpired() && !DeferredSignals::isInterrupted())
@@ -240,12 +160,27 @@ Result<void> UpdateWorker::observe(milliseconds span, const HostRule &rule)
 
 // ---- before the command
 
+/// Also records which of them have their master here.
+std::vector<HostInstance> UpdateWorker::chooseLeavingInstances()
+{
+    std::vector<HostInstance> leaving;
+    m_job.masters.clear();
+    for (const HostInstance &instance : m_host.instances()) {
+        const Result<ClusterStatus> status = instance.status();
+        if (status && hasNoPossibleSuccessor(*status))
+            continue;
+        leaving.push_back(instance);
+        if (status && status->master == status->self)
+            m_job.masters << instance.name;
+    }
+    return leaving;
+}
+
 Result<void> UpdateWorker::awaitTurn(const QDeadlineTimer &limit)
 {
     const auto left
         = [&limit] { return std::chrono::ceil<milliseconds>(limit.remainingTimeAsDuration()); };
     QString refusal; // Waiting does not cure it.
-    std::vector<HostInstance> leaving;
     const auto rule = [&](const ClusterStatus &status) {
         const NodeRow self = selfOf(status);
         if (status.nodes.size() < 3 && !m_arguments.isSet(u"accept-downtime"_s))
@@ -258,24 +193,13 @@ Result<void> UpdateWorker::awaitTurn(const QDeadlineTimer &limit)
             + control::obstaclesToStop(status, stopWaiversOf(m_arguments));
     };
     for (bool hasDeferred = false;;) {
-        m_shownObstacle.clear();
-        if (Result<void> clear = await(rule, left()); !clear)
+        if (Result<void> clear = m_host.await(rule, left()); !clear)
             return clear;
         if (!refusal.isEmpty())
             return fail(ErrorCode::Refused, {}, refusal);
-        leaving.clear();
-        m_job.masters.clear();
-        for (const HostInstance &instance : m_instances) {
-            const ClusterStatus status = instance.status().value_or(ClusterStatus());
-            if (!status.nodes.empty() && hasNoPossibleSuccessor(status))
-                continue;
-            leaving.push_back(instance);
-            if (status.master == status.self)
-                m_job.masters << instance.name;
-        }
-        const bool hasWaited = !m_shownObstacle.isEmpty();
+        const std::vector<HostInstance> leaving = chooseLeavingInstances();
         if (!m_job.masters.isEmpty() && !limit.hasExpired()
-            && (!std::exchange(hasDeferred, true) || hasWaited)) {
+            && (!std::exchange(hasDeferred, true) || m_host.hasWaited())) {
             pauseFor(kMasterDeference * m_job.masters.size());
             continue;
         }
@@ -285,7 +209,8 @@ Result<void> UpdateWorker::awaitTurn(const QDeadlineTimer &limit)
         if (Result<void> saved = m_job.save(); !saved || leaving.empty())
             return saved;
         const ExitCode code = takeTurn(leaving, m_arguments,
-            withAcceptedLosses(maintenanceOf(MaintenanceKind::Update), m_arguments));
+            withAcceptedLosses(
+                updateMaintenance(MaintenanceKind::Update, m_job.reason), m_arguments));
         if (code == ExitCode::Done)
             return {};
         m_hasMoveFailed = code != ExitCode::NoMaster && !m_job.masters.empty();
@@ -300,7 +225,8 @@ Result<void> UpdateWorker::awaitTurn(const QDeadlineTimer &limit)
 
 Result<void> UpdateWorker::leaveService(bool isRepair)
 {
-    if (const QStringList obstacles = isRebootDue() ? obstaclesToBoot(m_instances) : QStringList();
+    if (const QStringList obstacles
+        = isRebootDue() ? obstaclesToBoot(m_host.instances()) : QStringList();
         !obstacles.isEmpty() && !isRepair)
         return fail(ErrorCode::Refused, {}, obstacles.join(u"; "_s));
     if (Result<void> turn = awaitTurn(QDeadlineTimer(timeOption(u"wait"_s, 1h))); !turn)
@@ -326,35 +252,19 @@ ExitCode UpdateWorker::begin()
 {
     Result<void> result = enter(UpdatePhase::Leaving);
     // The end of a maintenance would clear the stage of an earlier update that has stopped.
-    bool isRepair = false;
-    for (const HostInstance &instance : m_instances) {
-        const NodeRow self = selfOf(instance.status().value_or(ClusterStatus()));
-        isRepair = isRepair || blocksUpdates(self.updateStage) || isOfUpdate(self.maintenanceKind);
-    }
+    const bool isRepair = m_host.hasUnfinishedUpdate();
     if (result && isRepair)
-        result = setStage(UpdateStage::Running);
+        result = m_host.setStage(UpdateStage::Running);
     const QString command = m_arguments.positional(1);
     if (result && !isRepair && command.isEmpty() && m_arguments.isSet(u"reboot-if-required"_s)
         && !isRebootDue())
         return end(ExitCode::Done, u"no reboot is required"_s);
     if (result)
         result = leaveService(isRepair);
-    if (!result) {
-        m_job.code
-            = result.error().code == ErrorCode::Timeout ? ExitCode::TimedOut : ExitCode::NoMaster;
-        m_job.result = result.error().text();
-        // During a shutdown, the next boot undoes the maintenance.
-        m_wasCancelled = DeferredSignals::isInterrupted();
-        if (m_wasCancelled
-            && provisioning::systemctl({u"show"_s, u"--value"_s, u"--property=SystemState"_s})
-                    .value_or(QString())
-                == u"stopping")
-            return kRestartUnit;
-        m_signals.emplace(); // The signal would cut all further waits short.
-        return abandon();
-    }
-    result
-        = andThen(setStage(UpdateStage::Running), [this] { return enter(UpdatePhase::Command); });
+    if (!result)
+        return giveUp(result.error());
+    result = andThen(
+        m_host.setStage(UpdateStage::Running), [this] { return enter(UpdatePhase::Command); });
     if (result && !command.isEmpty()) {
         printOut(u"Running the command.\n"_s);
         // The lock outlives this process, but not the command.
@@ -370,6 +280,18 @@ ExitCode UpdateWorker::begin()
     return result ? kRestartUnit : stop(result.error());
 }
 
+ExitCode UpdateWorker::giveUp(const Error &why)
+{
+    m_job.code = why.code == ErrorCode::Timeout ? ExitCode::TimedOut : ExitCode::NoMaster;
+    m_job.result = why.text();
+    m_wasCancelled = DeferredSignals::isInterrupted();
+    const QStringList systemState{u"show"_s, u"--value"_s, u"--property=SystemState"_s};
+    if (m_wasCancelled && provisioning::systemctl(systemState).value_or(QString()) == u"stopping")
+        return kRestartUnit; // The next boot undoes the maintenance.
+    m_signals.emplace(); // The signal would cut all further waits short.
+    return abandon();
+}
+
 /// Undoes the maintenance of an update that has not changed the host.
 ExitCode UpdateWorker::abandon()
 {
@@ -379,9 +301,10 @@ ExitCode UpdateWorker::abandon()
         m_job.result = u"the update was interrupted"_s;
     }
     static_cast<void>(awaitNoObstacle(
-        m_instances, [](const auto &) { return QStringList(); }, isSameBoot ? 10s : timeout()));
+        m_host.instances(), [](const auto &) { return QStringList(); },
+        isSameBoot ? 10s : timeout()));
     bool isRepair = false;
-    for (const HostInstance &instance : m_instances) {
+    for (const HostInstance &instance : m_host.instances()) {
         const ClusterStatus status = instance.status().value_or(ClusterStatus());
         const NodeRow self = selfOf(status);
         const bool wasMaster = isSameBoot && m_job.masters.contains(instance.name);
@@ -406,7 +329,7 @@ ExitCode UpdateWorker::abandon()
     if (isRepair)
         return stop({ErrorCode::Refused, {}, m_job.result, {}});
     if (m_hasMoveFailed && !m_wasCancelled)
-        static_cast<void>(setStage(UpdateStage::Withdrawn));
+        static_cast<void>(m_host.setStage(UpdateStage::Withdrawn));
     return end(m_job.code, m_job.result + u". Nothing was changed"_s);
 }
 
@@ -417,7 +340,7 @@ Result<void> UpdateWorker::rebootIfDue()
 {
     if (m_job.boot != bootId() || (m_job.phase != UpdatePhase::Rebooting && !isRebootDue()))
         return {};
-    const QStringList obstacles = obstaclesToBoot(m_instances);
+    const QStringList obstacles = obstaclesToBoot(m_host.instances());
     if (!obstacles.isEmpty())
         return fail(ErrorCode::Refused, {}, obstacles.join(u"; "_s));
     m_job.result = u"the host is rebooting, and returns to service by itself"_s;
@@ -427,7 +350,7 @@ Result<void> UpdateWorker::rebootIfDue()
     if (!result)
         return fail(ErrorCode::Refused, {}, u"the host cannot reboot: "_s + result.error().what);
     static_cast<void>(enter(UpdatePhase::Rebooting)); // The next boot continues from either phase.
-    pauseFor(timeout());
+    pauseFor(kRebootTimeout);
     return fail(ErrorCode::Timeout, {}, u"the reboot has not begun"_s);
 }
 
@@ -435,7 +358,7 @@ Result<void> UpdateWorker::returnToService()
 {
     // Otherwise a replica might be promoted just before clustd restarts it.
     const auto areCurrent = [this] {
-        return std::ranges::none_of(m_instances, [](const HostInstance &instance) {
+        return std::ranges::none_of(m_host.instances(), [](const HostInstance &instance) {
             const Result<ClusterStatus> status = instance.status();
             return instance.runsReplacedDatabase() && status
                 && control::whyNotServed(*status).isEmpty();
@@ -446,12 +369,12 @@ Result<void> UpdateWorker::returnToService()
         const NodeRow self = selfOf(status);
         return control::obstaclesToBeingBack(status, isOfUpdate(self.maintenanceKind));
     };
-    if (const Result<void> back = await(rule, timeout()); !back)
+    if (const Result<void> back = m_host.await(rule, timeout()); !back)
         return fail(
             ErrorCode::Refused, {}, u"the host has not come back healthy: "_s + back.error().what);
-    for (const HostInstance &instance : m_instances) {
+    for (const HostInstance &instance : m_host.instances()) {
         const Result<ClusterStatus> status = instance.status();
-        if (status && !isOfUpdate(selfOf(*status).maintenanceKind))
+        if (status && !isOfUpdate(selfOf(status).maintenanceKind))
             continue;
         if (Result<void> ended = instance.send(u"maintenance"_s, {{u"on"_s, false}}); !ended)
             return ended;
@@ -465,27 +388,27 @@ ExitCode UpdateWorker::prove()
     const auto isBack
         = [](const ClusterStatus &status) { return control::obstaclesToBeingBack(status); };
     Result<void> tested;
-    Result<void> back = await(isBack, timeout());
+    Result<void> back = m_host.await(isBack, timeout());
     if (back)
         tested = observe(kSettlingTime, [](const auto &) { return QStringList(); });
     if (back)
-        back = await(isBack, timeout());
+        back = m_host.await(isBack, timeout());
     if (DeferredSignals::isInterrupted())
         return kRestartUnit;
     if (!back) {
         // A master stays, because a move would add an interruption to the fault.
-        if (std::ranges::none_of(m_instances, [](const HostInstance &instance) {
+        if (std::ranges::none_of(m_host.instances(), [](const HostInstance &instance) {
                 const Result<ClusterStatus> status = instance.status();
                 return !status || status->master == status->self;
             }))
-            static_cast<void>(
-                takeTurn(m_instances, m_arguments, maintenanceOf(MaintenanceKind::StoppedUpdate)));
+            static_cast<void>(takeTurn(m_host.instances(), m_arguments,
+                updateMaintenance(MaintenanceKind::StoppedUpdate, m_job.reason)));
         return stop({ErrorCode::Refused, {},
             u"the host has not stayed healthy: "_s + back.error().what, {}});
     }
     if (!tested)
         return stop(tested.error(), UpdatePhase::TestFailed);
-    if (const Result<void> cleared = setStage(UpdateStage::None); !cleared)
+    if (const Result<void> cleared = m_host.setStage(UpdateStage::None); !cleared)
         return stop(cleared.error());
     return end(ExitCode::Done, u"the host is updated, and in service"_s);
 }
@@ -502,13 +425,9 @@ ExitCode UpdateWorker::end(ExitCode code, const QString &result)
 
 ExitCode UpdateWorker::stop(const Error &why, UpdatePhase phase)
 {
-    static_cast<void>(setStage(UpdateStage::Stopped)); // watch() repeats it where it has failed.
-    for (const HostInstance &instance : m_instances) {
-        if (selfOf(instance.status().value_or(ClusterStatus())).maintenanceKind
-            == MaintenanceKind::Update)
-            static_cast<void>(
-                instance.send(u"maintenance"_s, maintenanceOf(MaintenanceKind::StoppedUpdate)));
-    }
+    static_cast<void>(
+        m_host.setStage(UpdateStage::Stopped)); // watch() repeats it where it has failed.
+    m_host.keepStopped(m_job.reason);
     m_job.code = ExitCode::Failed;
     m_job.result = why.text()
         + (phase == UpdatePhase::TestFailed
@@ -529,35 +448,15 @@ ExitCode UpdateWorker::watch()
     for (bool isPassing = false; pauseFor(isPassing ? kUpdatePollInterval : 1s);) {
         if (!m_isSaved)
             static_cast<void>(enter(m_job.phase));
-        bool isBlocking = false;
-        bool isBack = m_job.phase == UpdatePhase::TestFailed;
-        for (const HostInstance &instance : m_instances) {
-            const Result<ClusterStatus> status = instance.status();
-            const NodeRow self = selfOf(status.value_or(ClusterStatus()));
-            isBlocking = isBlocking || !status || blocksUpdates(self.updateStage)
-                || isOfUpdate(self.maintenanceKind);
-            isBack = isBack && status && control::obstaclesToBeingBack(*status).isEmpty();
-            const bool isReleased = status && isNeeded(*status);
-            if (isReleased) {
-                printOut(
-                    instance.label(u"the service is down, so this host may take over again\n"_s));
-                static_cast<void>(andThen(instance.send(u"update_running"_s), [&] {
-                    return instance.send(u"maintenance"_s, {{u"on"_s, false}});
-                }));
-            } else if (self.maintenanceKind == MaintenanceKind::Update) {
-                static_cast<void>(
-                    instance.send(u"maintenance"_s, maintenanceOf(MaintenanceKind::StoppedUpdate)));
-            }
-            if (isReleased || self.updateStage == UpdateStage::Running)
-                static_cast<void>(instance.send(u"update_stopped"_s));
-        }
+        const auto [isBlocking, isInService] = m_host.keepStopped(m_job.reason);
+        const bool isBack = isInService && m_job.phase == UpdatePhase::TestFailed;
         if (!isBlocking)
             return end(ExitCode::NoMaster, u"an administrator has ended the stopped update"_s);
         // Out of service, the host would pass a test that goes through a load balancer.
         if (!isBack)
             m_test.reset();
         isPassing = isBack && m_test.run(true);
-        if (isPassing && m_test.hasPassed() && setStage(UpdateStage::None))
+        if (isPassing && m_test.hasPassed() && m_host.setStage(UpdateStage::None))
             return end(ExitCode::Done, u"the host is updated, and its test passes again"_s);
     }
     return kRestartUnit;

@@ -57,7 +57,7 @@ private:
         serving::Reply reply;
         Instant askedAt;
     };
-    using SharedAttempt = std::shared_ptr<const Attempt>; ///< Its pending callbacks share it.
+    using SharedAttempt = std::shared_ptr<const Attempt>; ///< Pending callbacks share it.
 
     [[nodiscard]] bool holdsTurn() const;
     [[nodiscard]] bool isCurrent(const SharedAttempt &attempt) const;
