@@ -37,8 +37,10 @@ using std::chrono::milliseconds;
 constexpr auto kRestartUnit = ExitCode{75};
 /// A master lets waiting followers go first, by this time for each of its instances.
 constexpr auto kMasterDeference = 3s;
-/// A successor serves for 20 s before its predecessor changes. The maintenance has watched for 5 s.
-constexpr auto kSuccessorWatch = 15s;
+/// A successor serves for this time before its predecessor changes.
+constexpr auto kSuccessorWatch = 20s;
+/// The maintenance has already watched the successor for this time.
+constexpr auto kProvenTime = 5s;
 /// Some faults show only after this time. Until then, the test may still fail.
 constexpr auto kSettlingTime = 10s;
 /// The longest time in which clustd restarts a replica whose program was replaced.
@@ -83,7 +85,7 @@ private:
     [[nodiscard]] ExitCode end(ExitCode code, const QString &result);
 
     [[nodiscard]] Result<void> awaitPermission(const HostRule &further);
-    [[nodiscard]] Result<void> observe(milliseconds span, const HostRule &rule);
+    [[nodiscard]] Result<void> observe(milliseconds span, milliseconds grace, const HostRule &rule);
     [[nodiscard]] Result<void> enter(UpdatePhase phase);
     [[nodiscard]] milliseconds timeOption(const QString &name, milliseconds otherwise) const;
     [[nodiscard]] milliseconds timeout() const { return timeOption(u"timeout"_s, 10min); }
@@ -140,11 +142,12 @@ Result<void> UpdateWorker::awaitPermission(const HostRule &further)
     return result;
 }
 
-/// Repeats the test until @p span is over and the test has passed. @p rule must hold meanwhile.
-Result<void> UpdateWorker::observe(milliseconds span, const HostRule &rule)
+/// Repeats the test until @p span is over and the test has passed. @p rule must hold meanwhile,
+/// but the test may fail during @p grace.
+Result<void> UpdateWorker::observe(milliseconds span, milliseconds grace, const HostRule &rule)
 {
     const QDeadlineTimer over(span);
-    const QDeadlineTimer settled(kSettlingTime);
+    const QDeadlineTimer settled(grace);
     m_test = UpdateTest(
         std::exchange(m_wasTestFailing, false) ? QString() : m_arguments.value(u"verify"_s));
     do {
@@ -237,7 +240,8 @@ Result<void> UpdateWorker::leaveService(bool isRepair)
             const QString why = control::whyNotServed(status);
             return why.isEmpty() ? QStringList() : QStringList{why};
         };
-        const Result<void> watched = observe(kSuccessorWatch, isServed);
+        const Result<void> watched
+            = observe(kSuccessorWatch - kProvenTime, kSettlingTime - kProvenTime, isServed);
         m_hasMoveFailed = !watched;
         if (!watched)
             return DeferredSignals::isInterrupted()
@@ -328,9 +332,17 @@ ExitCode UpdateWorker::abandon()
     }
     if (isRepair)
         return stop({ErrorCode::Refused, {}, m_job.result, {}});
-    if (m_hasMoveFailed && !m_wasCancelled)
-        static_cast<void>(m_host.setStage(UpdateStage::Withdrawn));
-    return end(m_job.code, m_job.result + u". Nothing was changed"_s);
+    const bool isElsewhere
+        = std::ranges::any_of(m_host.instances(), [this](const HostInstance &instance) {
+              return m_job.masters.contains(instance.name)
+                  && selfOf(instance.status()).state != u"active";
+          });
+    m_job.result += isElsewhere ? u". The host is unchanged, but the service has moved"_s
+                                : u". Nothing was changed"_s;
+    if (m_hasMoveFailed && !m_wasCancelled && m_host.setStage(UpdateStage::Withdrawn))
+        m_job.result
+            += u". The update counts as withdrawn until you repeat it, or run 'clustd maintenance off --all'"_s;
+    return end(m_job.code, m_job.result);
 }
 
 // ---- after the command
@@ -390,7 +402,7 @@ ExitCode UpdateWorker::prove()
     Result<void> tested;
     Result<void> back = m_host.await(isBack, timeout());
     if (back)
-        tested = observe(kSettlingTime, [](const auto &) { return QStringList(); });
+        tested = observe(kSettlingTime, kSettlingTime, [](const auto &) { return QStringList(); });
     if (back)
         back = m_host.await(isBack, timeout());
     if (DeferredSignals::isInterrupted())

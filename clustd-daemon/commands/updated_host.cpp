@@ -81,7 +81,8 @@ Result<void> UpdatedHost::await(const HostRule &rule, std::chrono::milliseconds 
             return fail(ErrorCode::Refused, {}, u"the service is down: "_s + found.join(u"; "_s));
         if (deadline.hasExpired())
             return fail(ErrorCode::Timeout, {}, found.join(u"; "_s));
-        const auto left = std::chrono::ceil<std::chrono::seconds>(deadline.remainingTimeAsDuration());
+        const auto left
+            = std::chrono::ceil<std::chrono::seconds>(deadline.remainingTimeAsDuration());
         if (quiet.hasExpired() && std::exchange(shown, found.first()) != found.first())
             printOut(u"Waiting up to %1: %2\n"_s.arg(readableDuration(left), shown));
         pauseFor(kUpdatePollInterval);
@@ -114,9 +115,11 @@ UpdatedHost::Condition UpdatedHost::keepStopped(const QString &reason)
         const control::NodeRow self = selfOf(status);
         condition.isBlocking = condition.isBlocking || !status || blocksUpdates(self.updateStage)
             || isOfUpdate(self.maintenanceKind);
-        condition.isBack = condition.isBack && status && control::obstaclesToBeingBack(*status).isEmpty();
+        condition.isBack
+            = condition.isBack && status && control::obstaclesToBeingBack(*status).isEmpty();
         const bool isReleased = status && isNeeded(*status);
-        // The next call repeats what fails here. The stage `running` survives the end of a maintenance.
+        // The next call repeats what fails here. The stage `running` survives the end of a
+        // maintenance.
         if (isReleased && instance.send(u"update_running"_s)
             && instance.send(u"maintenance"_s, {{u"on"_s, false}}))
             printOut(instance.label(u"the service is down, so this host may take over again\n"_s));

@@ -210,6 +210,19 @@ def a_broken_package_reaches_one_host(site):
     check("a host has rebooted", site.boots() == boots)
 
 
+def a_withdrawn_update_waits_for_other_upgrades(site):
+    """The test passes only while this host is master, like that of a service whose followers are broken."""
+    master = site.master_of("web")
+    site.publish("true")
+    expect(master, "cp /etc/default/clustd-patch /root; echo \"VERIFY='clustd -i web is-master'\" >/etc/default/clustd-patch")
+    expect(master, "! systemctl start clustd-patch; clustd host update --follow", 6, "counts as withdrawn")
+    expect(master, "mv /root/clustd-patch /etc/default; /usr/share/clustd/patch-host", 1, "these upgrades was withdrawn")
+    site.publish("true")
+    expect(master, "systemctl start --no-block clustd-patch")
+    until("the host is updated", lambda: master in site.updated() and ask(master, "clustd host update --follow"))
+    expect(master, "! clustd host list --json | grep withdrawn")
+
+
 def no_host_reboots_while_one_is_dead(site):
     dead = next(host for host in site.machines if host not in (site.master_of("db"), site.master_of("web")))
     site.publish(RESTART_AND_REBOOT)
@@ -224,7 +237,8 @@ def no_host_reboots_while_one_is_dead(site):
 
 
 STORY = [follows_the_tutorial, the_timers_fire_at_once, the_script_reboots_all_hosts, the_master_is_rebooted_plainly, without_an_upgrade_no_turn_is_taken,
-         needrestart_upgrades_named_instances, a_dead_repository_stops_no_upgrade, a_broken_package_reaches_one_host, no_host_reboots_while_one_is_dead]
+         needrestart_upgrades_named_instances, a_dead_repository_stops_no_upgrade, a_broken_package_reaches_one_host,
+         a_withdrawn_update_waits_for_other_upgrades, no_host_reboots_while_one_is_dead]
 
 
 def main():

@@ -372,7 +372,7 @@ def a_failed_test_returns_the_instances(site):
 
 
 def a_broken_worker_stops_the_script(site):
-    site.update("echo false >/etc/release", site.machines, "--no-reboot --instance web", 1, "Nothing was changed")
+    site.update("echo false >/etc/release", site.machines, "--no-reboot --instance web", 1, "could not leave the service")
     until("the worker runs", lambda: any(run(host, "systemctl is-active worker").returncode == 0 for host in site.machines))
     site.update("echo true >/etc/release", site.machines, "--no-reboot")
 
