@@ -253,8 +253,8 @@ QString statusDetails(const ClusterStatus &status)
                                                        : QString(),
                 order);
         if (node.updateStage == election::UpdateStage::Withdrawn)
-            text += u"the update of %1 was withdrawn, because the service could not leave it\n"_s
-                        .arg(printable(node.id));
+            text += u"the update of %1 was withdrawn, because its hand-over has failed\n"_s.arg(
+                printable(node.id));
         if (!isOfUpdate(node.maintenanceKind) && blocksUpdates(node.updateStage))
             text += u"the update of %1 has %2, and no other host is updated meanwhile\n"_s.arg(
                 printable(node.id),

@@ -236,13 +236,15 @@ Result<void> UpdateWorker::leaveService(bool isRepair)
         return turn;
     if (!m_job.masters.isEmpty()) {
         printOut(u"Watching the new master.\n"_s);
-        const auto isServed = [](const ClusterStatus &status) {
+        bool isMachineLost = false; // That explains an outage, and says nothing about the release.
+        const auto isServed = [&isMachineLost](const ClusterStatus &status) {
+            isMachineLost = isMachineLost || !control::obstaclesToUpdate(status).isEmpty();
             const QString why = control::whyNotServed(status);
             return why.isEmpty() ? QStringList() : QStringList{why};
         };
         const Result<void> watched
             = observe(kSuccessorWatch - kProvenTime, kSettlingTime - kProvenTime, isServed);
-        m_hasMoveFailed = !watched;
+        m_hasMoveFailed = !watched && !isMachineLost;
         if (!watched)
             return DeferredSignals::isInterrupted()
                 ? watched
