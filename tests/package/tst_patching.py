@@ -175,9 +175,12 @@ def without_an_upgrade_no_turn_is_taken(site):
 
 def needrestart_upgrades_named_instances(site):
     host = site.machines[0]
-    expect(host, "file=$(readlink -f /usr/lib/*/libQt6Core.so.6); cp $file $file.new; mv $file.new $file; needrestart -l -r a")
-    for instance in ("db", "web"):
-        until(f"{instance} has the new library", lambda name=instance: ask(host, f"clustd -i {name} events | grep -E 'daemon-replaced|upgrade'"))
+    starts = "systemctl show -P InvocationID clustd@db clustd@web"
+    old_library = "grep 'libQt6Core.*deleted' $(pgrep -x clustd | sed 's|.*|/proc/&/maps|')"
+    before = expect(host, starts)
+    expect(host, f"file=$(readlink -f /usr/lib/*/libQt6Core.so.6); cp $file $file.new; mv $file.new $file; {old_library}; needrestart -l -r a")
+    until("both instances have the new library", lambda: not ask(host, old_library))
+    check("systemd has restarted an instance", expect(host, starts) == before)
     site.await_rest(site.boots())
 
 
