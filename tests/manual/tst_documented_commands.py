@@ -110,7 +110,6 @@ ELSEWHERE |= {command: "tst_update_hosts" for command in PAGES if command.starts
 ELSEWHERE |= {command: "tst_postgresql_recipes" for command, where in PAGES.items() if where.startswith("docs/POSTGRESQL-REPLICAS.md")}
 # Run by hand, and why.
 BY_HAND = {
-    "clustd host": "only the name of the command",
     "./dev test": "continuous integration runs it before this",
     "cmake -B build": "builds everything a second time; tst_cmake_install installs the existing build",
     'cmake --build build --parallel "$(nproc)"': "as above",
