@@ -21,10 +21,13 @@ namespace {
 void moveAheadOfPoolers(const HostInstance &instance, const control::NodeRow &self)
 {
     const auto session = instance.connect();
-    if (session && self.state == u"active"
-        && findBy(self.drivers, &control::DriverRow::type, u"pgbouncer"_s) != nullptr)
-        static_cast<void>(
-            moveMeasured(**session, {{u"reason"_s, u"the host is shutting down"_s}}, kWaitDefault));
+    if (!session || self.state != u"active"
+        || findBy(self.drivers, &control::DriverRow::type, u"pgbouncer"_s) == nullptr)
+        return;
+    const auto moved
+        = moveMeasured(**session, {{u"reason"_s, u"the host is shutting down"_s}}, kWaitDefault);
+    if (!moved)
+        printNote(moved.error().message);
 }
 
 } // namespace
