@@ -73,7 +73,7 @@ def prepare_root(root: pathlib.Path) -> None:
         (root / path).write_text(text)
     (root / "var/www/html/big").write_bytes(BIG_FILE)
     shutil.copy(ROOT / "bench/drain_backend.py", root / "opt")
-    shutil.copy(ROOT / "resources/scripts/rolling-update", root / "usr/local/bin")
+    shutil.copytree(ROOT / "resources/scripts", root / "usr/local/bin", dirs_exist_ok=True)
     run("chroot", root, "sh", "-ec", PREPARE)
 
 

@@ -11,6 +11,7 @@ install(CODE "
     set(clustd_bindir [[${CMAKE_INSTALL_BINDIR}]])
     set(clustd_datadir [[${CMAKE_INSTALL_DATADIR}]])
     set(clustd_docdir [[${CMAKE_INSTALL_DOCDIR}]])
+    set(clustd_ssh_steps [[${CMAKE_CURRENT_SOURCE_DIR}/scripts/ssh-steps]])
     set(clustd_project_conf [[${CMAKE_CURRENT_SOURCE_DIR}/project.conf]])
     include([[${CMAKE_CURRENT_SOURCE_DIR}/cmake/AdaptInstalledFiles.cmake]])
     include([[${CMAKE_CURRENT_SOURCE_DIR}/cmake/InstallOnHost.cmake]])" ALL_COMPONENTS)
@@ -25,7 +26,7 @@ install(DIRECTORY systemd/apt-daily-upgrade.service.d systemd/postgresql.service
 install(FILES systemd/clustd.sysusers DESTINATION lib/sysusers.d RENAME clustd.conf)
 install(PROGRAMS systemd/upgrade-units DESTINATION ${CMAKE_INSTALL_LIBEXECDIR}/clustd)
 install(FILES firewalld/clustd.xml DESTINATION lib/firewalld/services)
-install(PROGRAMS scripts/patch-host scripts/rolling-update DESTINATION ${CMAKE_INSTALL_DATADIR}/clustd)
+install(PROGRAMS scripts/major-upgrade scripts/patch-host scripts/rolling-update DESTINATION ${CMAKE_INSTALL_DATADIR}/clustd)
 install(DIRECTORY ansible DESTINATION ${CMAKE_INSTALL_DATADIR}/clustd PATTERN __pycache__ EXCLUDE)
 install(CODE "clustd_install_etc([[${CMAKE_CURRENT_SOURCE_DIR}/needrestart]])")
 

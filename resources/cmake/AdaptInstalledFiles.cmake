@@ -68,7 +68,7 @@ function(clustd_adapt_installed_files)
         cmake_path(GET path FILENAME name)
         set(installed "$ENV{DESTDIR}${path}")
         # With CMAKE_INSTALL_MODE, an installed file can be a link into the sources.
-        if(NOT name MATCHES "\\.(md|service|timer|metainfo\\.xml|[157])$|^(patch-host|upgrade-units)$" OR IS_SYMLINK "${installed}")
+        if(NOT name MATCHES "\\.(md|service|timer|metainfo\\.xml|[157])$|^(major-upgrade|patch-host|rolling-update|upgrade-units)$" OR IS_SYMLINK "${installed}")
             continue()
         endif()
         file(READ "${installed}" original)
@@ -82,6 +82,9 @@ function(clustd_adapt_installed_files)
         elseif(name STREQUAL "MONITOR.md") # The monitor's package has only this page.
             string(REGEX REPLACE "\\[([^]\n]*)\\]\\([^)\n]*\\.md[^)\n]*\\)" "\\1" text "${text}")
         endif()
+        # Users copy these scripts to their workstations one by one.
+        file(READ "${clustd_ssh_steps}" ssh_steps)
+        string(REPLACE [[. "$(dirname "$0")/ssh-steps" || exit]] "${ssh_steps}" text "${text}")
         clustd_add_addresses("${name}")
         if(NOT text STREQUAL original)
             file(WRITE "${installed}" "${text}")

@@ -6,7 +6,7 @@ import re
 
 TOP = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..")
 PROGRAMS = """apt apt-get clustd clustd-monitor cmake cp curl ip journalctl kill ln loginctl mkdir modprobe
-    runuser systemctl tsig-keygen ./dev docs/pictures/make.py /usr/share/clustd/rolling-update""".split()
+    runuser systemctl tsig-keygen ./dev docs/pictures/make.py /usr/share/clustd/major-upgrade /usr/share/clustd/rolling-update""".split()
 SPAN = re.compile(r"(?<!`)`([^`]+)`(?!`)")
 
 

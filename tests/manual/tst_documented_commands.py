@@ -107,6 +107,7 @@ ELSEWHERE = {
 } | dict.fromkeys(tutorial.commands() & PAGES.keys(), "tst_tutorials, tst_https, tst_wordpress or tst_patching")
 ELSEWHERE |= {command: "tst_engines" for command, where in PAGES.items() if where.startswith(("docs/MARIADB.md", "docs/UPLOADS.md")) and not command.startswith("clustd")}
 ELSEWHERE |= {command: "tst_update_hosts" for command in PAGES if command.startswith("/usr/share/clustd/rolling-update ")}
+ELSEWHERE |= {command: "tst_major_upgrade" for command in PAGES if command.startswith("/usr/share/clustd/major-upgrade ")}
 ELSEWHERE |= {command: "tst_postgresql_recipes" for command, where in PAGES.items() if where.startswith("docs/POSTGRESQL-REPLICAS.md")}
 # Run by hand, and why.
 BY_HAND = {

@@ -100,5 +100,5 @@ def play(doc, stories, site_type=Site):
     with debian_host.temporary_root(options.program, debian_host.PACKAGES) as root:
         (root / "etc/systemd/system/worker.service").write_text(WORKER)
         (root / "etc/release").write_text("true\n")
-        checks.run("install", ROOT / "resources/scripts/rolling-update", root / "usr/local/bin")
+        checks.run("install", *(ROOT / "resources/scripts").iterdir(), root / "usr/local/bin")
         return hosts.play(stories[options.only], options, site_type, host_type=functools.partial(debian_host.RebootingHost, root))
