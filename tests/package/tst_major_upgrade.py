@@ -28,6 +28,7 @@ from rig.shell import await_master, expect, invite, run, until
 PACKAGES = ["postgresql", "procps", "python3-minimal"]
 VIP = f"{hosts.NETWORK}.100"
 PSQL = "runuser -l postgres -- -c 'psql -XAtq -v ON_ERROR_STOP=1 -h /run/postgresql -p 5432'"
+RECORD = "/var/lib/clustd-update/major-upgrade"
 PREPARE = "rm -r /etc/postgresql/* /var/lib/postgresql/* # A host could not rename a directory of the shared layer."
 # It waits before or after the step that /exchange/hold names, once.
 HOLDING_SSH = """#!/bin/bash
@@ -42,7 +43,9 @@ TABLES = """
 CREATE USER app; CREATE EXTENSION amcheck; CREATE TABLE rows (number int PRIMARY KEY); GRANT ALL ON rows TO app;
 CREATE TABLE ballast (filler char(1000)); ALTER TABLE ballast ALTER filler SET STORAGE PLAIN;
 INSERT INTO ballast SELECT '' FROM generate_series(1, {megabytes} * 896);
-ALTER SYSTEM SET work_mem = '7MB';
+ALTER SYSTEM SET work_mem = '7MB'; CREATE DATABASE strict; ALTER DATABASE strict SET synchronous_commit = remote_apply;
+\\connect strict
+CREATE TABLE payments (number int);
 """
 
 
@@ -180,11 +183,11 @@ def refusals_change_nothing(site):
         site.upgrade("--check", text="All checks have passed.")
     check(f"commits paused for {writer.longest_pause:.0f} s", writer.longest_pause < 5)
     for host in site.with_data:
-        expect(host, f"test ! -e /var/lib/clustd-update/major-upgrade -a ! -e /etc/postgresql/{OPTIONS.to} -a ! -e /var/lib/postgresql/{OPTIONS.to}")
+        expect(host, f"test ! -e {RECORD} -a ! -e /etc/postgresql/{OPTIONS.to} -a ! -e /var/lib/postgresql/{OPTIONS.to}")
 
 
 def a_failure_returns_to_the_old_version(site):
-    """First pg_upgrade fails, and then Ctrl-C arrives after it has linked the files."""
+    """First pg_upgrade fails. Then Ctrl-C arrives while it hangs, and after it has linked the files. Finally, the disk is full."""
     with site.writing(hosts.VERSION) as writer:
         primary, script = site.primary(), site.start(hold="after hold")
         sql(primary, "CREATE TABLE odd (a regproc)")
@@ -193,10 +196,22 @@ def a_failure_returns_to_the_old_version(site):
         writer.await_commit()
         sql(site.primary(), "DROP TABLE odd")
         site.await_rest()
+        primary, script = site.primary(), site.start(hold="before upgrade")
+        site.proceed()
+        expect(primary, "until pkill -STOP -x pg_upgrade; do :; done")
+        os.killpg(script.pid, signal.SIGINT)
+        site.finish(script, 1, f"The cluster runs {site.old}, as before")
+        site.await_rest()
         script = site.start(hold="after upgrade")
         os.killpg(script.pid, signal.SIGINT)
         site.finish(script, 1, f"The cluster runs {site.old}, as before")
         site.proceed()
+        site.await_rest()
+        primary, script = site.primary(), site.start(hold="before commit")
+        expect(primary, f"ln -s /dev/full {RECORD}.new")
+        site.proceed()
+        site.finish(script, 1, f"The cluster runs {site.old}, as before")
+        expect(primary, f"rm {RECORD}.new")
     site.await_rest()
 
 
@@ -236,6 +251,26 @@ def a_replica_is_the_way_back(site):
     check("the old data differ", sql(site.primary(), "TABLE rows") == "-1")
 
 
+def a_lost_primary_does_not_resume_after_the_way_back(site):
+    site.form()
+    with site.writing(hosts.VERSION):
+        primary, script = site.primary(), site.start(hold="after commit")
+        os.killpg(script.pid, signal.SIGKILL)
+        site.proceed()
+        primary.power_off()
+        site.upgrade("--timeout 1", code=1, text="Go back after the upgrade")
+        others = [host for host in site.machines if host is not primary]
+        for host in others:
+            expect(host, f"rm -f {RECORD}*; systemctl start clustd")
+        until("the pause ends", lambda: run(others[0], "clustd resume").returncode == 0)
+        await_master(others)
+        primary.boot()
+        site.upgrade(code=1, text="gone back by hand")
+        primary.power_off()
+    for host in others:
+        expect(host, f"grep {site.old} {hosts.CONFIG}")
+
+
 def a_second_run_completes_an_interrupted_one(site):
     """Until the commit, the first run ends with the old version, so one cluster serves for all of those steps."""
     early = ["after prepare", "after hold", "after stop_primary", "after stop_replica", "after upgrade"]
@@ -253,7 +288,7 @@ def a_second_run_completes_an_interrupted_one(site):
 
 def interrupt(site, point, victim):
     script = site.start("--timeout 40", hold=point)
-    name = next(line for host in site.with_data for line in (host.read("/var/lib/clustd-update/major-upgrade") or "").split() if line.startswith("primary="))
+    name = next(line for host in site.with_data for line in (host.read(RECORD) or "").split() if line.startswith("primary="))
     host = next(host for host in site.with_data if (name == f"primary={host.name}") == (victim == "primary"))
     if victim == "script":
         os.killpg(script.pid, signal.SIGKILL)
@@ -267,7 +302,7 @@ def interrupt(site, point, victim):
 
 
 STORY = [a_cluster_runs_the_old_version, refusals_change_nothing, a_failure_returns_to_the_old_version, the_upgrade_keeps_every_commit,
-         a_replica_is_the_way_back, a_second_run_completes_an_interrupted_one]
+         a_replica_is_the_way_back, a_lost_primary_does_not_resume_after_the_way_back, a_second_run_completes_an_interrupted_one]
 
 
 def main():
