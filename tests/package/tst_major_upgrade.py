@@ -172,6 +172,7 @@ def refusals_change_nothing(site):
                 (replica, f"mv {extension} /root", f"mv /root/amcheck.control {extension}", "lacks the extension amcheck"),
                 (replica, f"mkdir -p /etc/postgresql/{site.new}", f"rm -r /etc/postgresql/{OPTIONS.to}", "pg_dropcluster"),
                 (replica, f"echo vacuum_defer_cleanup_age=0 >{hosts.SETTINGS}/conf.d/old.conf", f"rm {hosts.SETTINGS}/conf.d/old.conf", "refuses a setting"),
+                (primary, f"cp {hosts.CONFIG} /etc/clustd/draft.yml", "rm /etc/clustd/draft.yml", "/etc/clustd/draft.yml name"),
                 (primary, "clustd pause", "clustd resume", "paused")):
             expect(host, fault)
             site.upgrade(code=1, text=text)
@@ -216,8 +217,12 @@ def a_failure_returns_to_the_old_version(site):
 
 
 def the_upgrade_keeps_every_commit(site):
+    for host in site.with_data:
+        expect(host, f"install -m 640 -g postgres /etc/ssl/private/ssl-cert-snakeoil.key {hosts.SETTINGS}/server.key")
+        expect(host, f"pg_conftool {hosts.VERSION} main set ssl_key_file {hosts.SETTINGS}/server.key")
+    sql(site.primary(), "CREATE SUBSCRIPTION feed CONNECTION 'host=/missing' PUBLICATION news WITH (connect = false); ALTER SUBSCRIPTION feed ENABLE")
     with site.writing(OPTIONS.to) as writer:
-        site.upgrade(text="Take a new backup")
+        site.upgrade(text="disables the subscription feed")
     print(f"  commits paused for {writer.longest_pause:.1f} s; 0 of {len(writer.confirmed)} were lost")
     check("commits paused for too long", writer.longest_pause < 20)
     site.await_rest()
