@@ -109,7 +109,8 @@ class Site:
         expect(first, f"echo 'host all app {hosts.NETWORK}.0/24 trust' >>{hosts.SETTINGS}/pg_hba.conf")
         sql(first, TABLES.format(megabytes=OPTIONS.megabytes))
         # Debian's old version may be of a later month than conda-forge's new one, which then refuses this option.
-        sql(first, "UPDATE pg_attribute SET attoptions = NULL WHERE attoptions::text LIKE '%pg_attver%' AND attrelid >= 16384")
+        for database in ("postgres", "strict"):
+            sql(first, f"\\connect {database}\nUPDATE pg_attribute SET attoptions = NULL WHERE attoptions::text LIKE '%pg_attver%' AND attrelid >= 16384;")
         expect(first, f"clustd init --yes --vip {VIP}/24 --postgresql {self.old}")
         expect(second, f"{invite(first)} --yes")
         expect(third, f"{invite(first)} --yes {'--witness' * OPTIONS.witness}")
@@ -220,6 +221,7 @@ def the_upgrade_keeps_every_commit(site):
     for host in site.with_data:
         expect(host, f"install -m 640 -g postgres /etc/ssl/private/ssl-cert-snakeoil.key {hosts.SETTINGS}/server.key")
         expect(host, f"pg_conftool {hosts.VERSION} main set ssl_key_file {hosts.SETTINGS}/server.key")
+        expect(host, f"hostname debian; mv {hosts.SETTINGS}/postgresql.conf /srv; ln -s /srv/postgresql.conf {hosts.SETTINGS}")
     sql(site.primary(), "CREATE SUBSCRIPTION feed CONNECTION 'host=/missing' PUBLICATION news WITH (connect = false); ALTER SUBSCRIPTION feed ENABLE")
     with site.writing(OPTIONS.to) as writer:
         site.upgrade(text="disables the subscription feed")
@@ -293,8 +295,7 @@ def a_second_run_completes_an_interrupted_one(site):
 
 def interrupt(site, point, victim):
     script = site.start("--timeout 40", hold=point)
-    name = next(line for host in site.with_data for line in (host.read(RECORD) or "").split() if line.startswith("primary="))
-    host = next(host for host in site.with_data if (name == f"primary={host.name}") == (victim == "primary"))
+    host = next(host for host in site.with_data if ("role=primary" in host.read(RECORD)) == (victim == "primary"))
     if victim == "script":
         os.killpg(script.pid, signal.SIGKILL)
     else:
