@@ -29,6 +29,7 @@ PACKAGES = ["postgresql", "procps", "python3-minimal"]
 VIP = f"{hosts.NETWORK}.100"
 PSQL = "runuser -l postgres -- -c 'psql -XAtq -v ON_ERROR_STOP=1 -h /run/postgresql -p 5432'"
 RECORD = "/var/lib/clustd-update/major-upgrade"
+VICTIMS = ("script", "primary", "replica")
 PREPARE = "rm -r /etc/postgresql/* /var/lib/postgresql/* # A host could not rename a directory of the shared layer."
 # It waits before or after the step that /exchange/hold names, once.
 HOLDING_SSH = """#!/bin/bash
@@ -282,7 +283,7 @@ def a_second_run_completes_an_interrupted_one(site):
     """Until the commit, the first run ends with the old version, so one cluster serves for all of those steps."""
     early = ["after prepare", "after hold", "after stop_primary", "after stop_replica", "after upgrade"]
     late = ["after commit", "after go_forward", "before await_service", "after analyze"]
-    for victim in ("script", "primary", "replica"):
+    for victim in OPTIONS.victim or VICTIMS:
         for points in [[*early, late[0]], *([point] for point in late[1:])]:
             site.form()
             with site.writing(OPTIONS.to):
@@ -331,6 +332,7 @@ if __name__ == "__main__":
     parser.add_argument("--to", required=True, help="the new major version")
     parser.add_argument("--witness", action="store_true", help="make the third machine a witness")
     parser.add_argument("--megabytes", type=int, default=10, help="the size of the data (default: %(default)s)")
+    parser.add_argument("--victim", action="append", choices=VICTIMS, help="interrupt only that (default: each)")
     parser.add_argument("--script", default="/usr/share/clustd/major-upgrade", help="/opt/scripts/major-upgrade is the checkout's")
     parser.add_argument("--verbose", action="store_true", help="print the output of the script")
     OPTIONS = parser.parse_args()
