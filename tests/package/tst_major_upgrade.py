@@ -259,6 +259,15 @@ def a_replica_is_the_way_back(site):
     check("the old data differ", sql(site.primary(), "TABLE rows") == "-1")
 
 
+def an_overtaken_run_does_not_claim_the_old_version(site):
+    site.form()
+    with site.writing(OPTIONS.to):
+        first = site.start(hold="before commit")
+        site.finish(site.start(), text="Take a new backup")
+        site.proceed()
+        site.finish(first, 1, "the primary has not confirmed")
+
+
 def a_lost_primary_does_not_resume_after_the_way_back(site):
     site.form()
     with site.writing(hosts.VERSION):
@@ -309,7 +318,8 @@ def interrupt(site, point, victim):
 
 
 STORY = [a_cluster_runs_the_old_version, refusals_change_nothing, a_failure_returns_to_the_old_version, the_upgrade_keeps_every_commit,
-         a_replica_is_the_way_back, a_lost_primary_does_not_resume_after_the_way_back, a_second_run_completes_an_interrupted_one]
+         a_replica_is_the_way_back, an_overtaken_run_does_not_claim_the_old_version, a_lost_primary_does_not_resume_after_the_way_back,
+         a_second_run_completes_an_interrupted_one]
 
 
 def main():
