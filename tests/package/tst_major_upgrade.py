@@ -260,10 +260,14 @@ def a_replica_is_the_way_back(site):
 
 
 def an_overtaken_run_does_not_claim_the_old_version(site):
+    """Its database also has an index that the new version cannot analyse."""
     site.form()
+    sql(site.primary(), """CREATE FUNCTION inner_key(int) RETURNS int IMMUTABLE RETURN $1;
+        CREATE FUNCTION outer_key(int) RETURNS int IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN inner_key($1); END';
+        CREATE INDEX ON rows (outer_key(number))""")
     with site.writing(OPTIONS.to):
         first = site.start(hold="before commit")
-        site.finish(site.start(), text="Take a new backup")
+        site.finish(site.start(), text="Correct this fault")
         site.proceed()
         site.finish(first, 1, "the primary has not confirmed")
 
@@ -289,23 +293,26 @@ def a_lost_primary_does_not_resume_after_the_way_back(site):
 
 
 def a_second_run_completes_an_interrupted_one(site):
-    """Until the commit, the first run ends with the old version, so one cluster serves for all of those steps."""
+    """One cluster serves for as long as the runs end with the old version."""
     early = ["after prepare", "after hold", "after stop_primary", "after stop_replica", "after upgrade"]
     late = ["after commit", "after go_forward", "before await_service", "after analyze"]
     for victim in OPTIONS.victim or VICTIMS:
-        for points in [[*early, late[0]], *([point] for point in late[1:])]:
+        points = iter(early + late)
+        for point in points:
             site.form()
             with site.writing(OPTIONS.to):
-                for point in points:
-                    interrupt(site, point, victim)
-                site.upgrade()
+                while (code := interrupt(site, point, victim)) and point in early:
+                    point = next(points)
+                if code:
+                    site.upgrade()
             site.await_rest()
-            print(f"  passed with the {victim} lost {', '.join(points)}", flush=True)
+            print(f"  passed with the {victim} lost, up to '{point}'", flush=True)
 
 
 def interrupt(site, point, victim):
+    """Returns the exit code of the script."""
     script = site.start("--timeout 40", hold=point)
-    host = next(host for host in site.with_data if ("role=primary" in host.read(RECORD)) == (victim == "primary"))
+    host = next(host for host in site.with_data if ("role=primary" in (host.read(RECORD) or "")) == (victim == "primary"))
     if victim == "script":
         os.killpg(script.pid, signal.SIGKILL)
     else:
@@ -315,6 +322,7 @@ def interrupt(site, point, victim):
         until("the script has met the fault", lambda: (line := script.stdout.readline()) == "" or host.address in line and "ssh" in line)
         host.boot()
     site.finish(script, None)
+    return script.returncode
 
 
 STORY = [a_cluster_runs_the_old_version, refusals_change_nothing, a_failure_returns_to_the_old_version, the_upgrade_keeps_every_commit,
