@@ -292,6 +292,21 @@ def a_lost_primary_does_not_resume_after_the_way_back(site):
         expect(host, f"grep {site.old} {hosts.CONFIG}")
 
 
+def a_lost_replica_is_taken_in_later(site):
+    site.form()
+    with site.writing(OPTIONS.to):
+        primary, script = site.primary(), site.start("--timeout 1", hold="after commit")
+        replica = next(host for host in site.with_data if host is not primary)
+        replica.power_off()
+        site.proceed()
+        site.finish(script, 1, "--accept-loss")
+        until("the primary is accepted", lambda: run(primary, f"clustd switchover --to {primary.name} --accept-loss").returncode == 0)
+        site.upgrade(machines=[host for host in site.machines if host is not replica])
+        replica.boot()
+        site.upgrade(text="all replicas are ready")
+    site.await_rest()
+
+
 def a_second_run_completes_an_interrupted_one(site):
     """One cluster serves for as long as the runs end with the old version."""
     early = ["after prepare", "after hold", "after stop_primary", "after stop_replica", "after upgrade"]
@@ -327,7 +342,7 @@ def interrupt(site, point, victim):
 
 STORY = [a_cluster_runs_the_old_version, refusals_change_nothing, a_failure_returns_to_the_old_version, the_upgrade_keeps_every_commit,
          a_replica_is_the_way_back, an_overtaken_run_does_not_claim_the_old_version, a_lost_primary_does_not_resume_after_the_way_back,
-         a_second_run_completes_an_interrupted_one]
+         a_lost_replica_is_taken_in_later, a_second_run_completes_an_interrupted_one]
 
 
 def main():
