@@ -54,7 +54,7 @@ Instant PreVoteRound::majorityFreeAt() const
     const Instant withoutLearners = earliestOfMajority(*m_set, [&](const NodeId &voter) {
         return std::ranges::count(m_learners, voter) == 0 ? freeAt(voter) : kNever;
     });
-    if (m_learners.empty() || !m_set->toleratesLearners(m_learners.size()))
+    if (m_learners.empty() || !electsUnanimously(*m_set, m_learners))
         return withoutLearners;
     Instant allFreeAt = Instant::min();
     for (const Member &member : m_set->members())

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "election/set_change.h"
 #include "election/voter_set.h"
 #include "util/instant.h"
 
@@ -17,6 +18,19 @@ template <typename Predicate> [[nodiscard]] bool isMajority(const VoterSet &set,
     for (const Member &member : set.members())
         count += holds(member.id) ? 1U : 0U;
     return count >= set.majority();
+}
+
+/// J3: whether the grants of all members of @p set elect although some are @p learners. The only
+/// electable member has every commit, so it does not matter then how many witnesses lack data.
+[[nodiscard]] inline bool electsUnanimously(
+    const VoterSet &set, const std::vector<NodeId> &learners)
+{
+    const auto isElectableLearner = [&](const Member &member) {
+        return !member.isWitness && std::ranges::contains(learners, member.id);
+    };
+    return set.toleratesLearners(learners.size())
+        || (countElectable(set.members()) == 1
+            && std::ranges::none_of(set.members(), isElectableLearner));
 }
 
 /// The time that a majority of @p set has reached at least, where @p timeOf(id) is one member's.

@@ -32,7 +32,7 @@ bool VoteTally::isWon() const
 bool VoteTally::isWonIn(const VoterSet &set, const VoterSet *oldSet) const
 {
     const auto granted = [this](const NodeId &voter) { return has(voter); };
-    const bool isUnanimous = set.size() > 0 && set.toleratesLearners(m_learners.size())
+    const bool isUnanimous = set.size() > 0 && electsUnanimously(set, m_learners)
         && std::ranges::all_of(set.members(), [this](const Member &one) { return has(one.id); });
     const auto grantedWithData = [this](const NodeId &voter) {
         return has(voter) && std::ranges::count(m_learners, voter) == 0;

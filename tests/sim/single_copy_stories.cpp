@@ -90,6 +90,38 @@ void upgradedPrimaryCommitsAlone(SimCluster &cluster)
     expectCommitsDuringTheCopies(grown, layout);
 }
 
+/// J3: a base backup into an empty directory makes its machine a learner. The only copy is
+/// elected again, unless it was restored.
+void soleCopyReturnsDuringAllBackups(SimCluster &cluster)
+{
+    const std::string_view layout = anyLayout(cluster);
+    LayoutCluster grown(cluster, layout);
+    setPower(cluster, layout.size(), false);
+    grown.upgradeOn(0);
+    grown.blockReplicas(true);
+    setPower(cluster, layout.size(), true);
+    grown.expectCommits("the upgrade");
+    for (std::size_t host = 1; host < layout.size(); ++host)
+        cluster.data()->recreate(host, false);
+    grown.blockReplicas(true);
+    grown.wait(2);
+    grown.powerOff({0});
+    grown.wait(4);
+    const bool isRestored = cluster.random().chance(1, 3);
+    if (isRestored)
+        cluster.data()->restore(0, true);
+    grown.powerOn({0});
+    if (isRestored) {
+        grown.wait(10);
+        if (cluster.master())
+            cluster.judge().report(6, cluster.now(), "a restored copy is elected without consent");
+        return;
+    }
+    grown.expectCommits("the primary's return");
+    grown.blockReplicas(false);
+    grown.settle("the base backups");
+}
+
 void chosenPrimaryCommitsAlone(SimCluster &cluster)
 {
     const std::string_view layout = anyLayout(cluster);
@@ -228,7 +260,7 @@ void currentCopyFailsAfterTheVotes(SimCluster &cluster)
 constexpr std::array kSingleCopyStories{replicaFailsBesideANewcomer, replicaStaysOffWithoutIds,
     upgradedPrimaryCommitsAlone, chosenPrimaryCommitsAlone, singleCopyEnds,
     allReplicasAskForARebuild, primaryFailsDuringARewind, outdatedCopyNeedsConsent,
-    currentCopyFailsAfterTheVotes};
+    currentCopyFailsAfterTheVotes, soleCopyReturnsDuringAllBackups};
 
 } // namespace
 
