@@ -380,10 +380,10 @@ def a_broken_worker_stops_the_script(site):
 def a_second_run_completes_all_instances(site):
     """The first run is killed when only some instances are in maintenance, and the second after its move."""
     with web_clients(10), connected([DatabaseClient], DATABASE_VIP, 20):
-        host = site.master_of("db")
-        for is_due in (lambda: "rolling-update" in run(host, "clustd host list").stdout, lambda: is_watching(host)):
+        for is_due in (lambda host: "rolling-update" in run(host, "clustd host list").stdout, is_watching):
+            host = site.master_of("db")
             script = site.start("true", [host])
-            until("the script has come far enough", is_due)
+            until("the script has come far enough", functools.partial(is_due, host))
             os.killpg(script.pid, signal.SIGKILL)
             script.communicate()
         site.update("true", [host], VERIFY)
