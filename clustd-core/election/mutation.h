@@ -66,6 +66,8 @@ enum class Mutation {
     ResizeWithFewerCopies, ///< D3: the set changes its size under the rule of the smaller quorum
     StandbyBesideWitness, ///< D4: a standby can be elected in every synchronous set
     LearnersHoldAllCopies, ///< J3: as many learners as a commit has copies may elect
+    SoleCopyAwaitsLearners, ///< J3: learners keep the only electable member from being elected
+    RestoredSoleCopyWins, ///< J3: the only electable member is elected although it is a learner
     TouchedCopyForgets, ///< D5
     ReplayedTokenCounts, ///< D1: the token is that of what was replayed, not of what was received
     DataUnderMandate, ///< D9: a master promotes data that came in after its election

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "election/mutation.h"
 #include "election/set_change.h"
 #include "election/voter_set.h"
 #include "util/instant.h"
@@ -26,10 +27,11 @@ template <typename Predicate> [[nodiscard]] bool isMajority(const VoterSet &set,
     const VoterSet &set, const std::vector<NodeId> &learners)
 {
     const auto isElectableLearner = [&](const Member &member) {
-        return !member.isWitness && std::ranges::contains(learners, member.id);
+        return !member.isWitness && std::ranges::contains(learners, member.id)
+            && !mutated(Mutation::RestoredSoleCopyWins);
     };
     return set.toleratesLearners(learners.size())
-        || (countElectable(set.members()) == 1
+        || (countElectable(set.members()) == 1 && !mutated(Mutation::SoleCopyAwaitsLearners)
             && std::ranges::none_of(set.members(), isElectableLearner));
 }
 
