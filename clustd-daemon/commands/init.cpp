@@ -317,6 +317,8 @@ QString optionsKey(const Arguments &arguments)
         words += arguments.values(name).join(u',');
     if (arguments.isSet(u"everywhere"_s))
         words += u"everywhere"_s;
+    if (arguments.isSet(u"redundancy"_s))
+        words += u"redundancy"_s;
     if (arguments.isSet(u"drain"_s))
         words += u"drain="_s + arguments.value(u"drain"_s);
     if (arguments.isSet(u"name"_s))
@@ -548,6 +550,9 @@ Command initCommand()
             u"A command or URL that should pass on every machine, e.g. for a database that "
             u"clustd does not manage. A master on which it fails hands over. May be repeated."_s,
             u"COMMAND"_s},
+        {u"redundancy"_s,
+            u"Let no machine go into maintenance while a --check fails on any of them, e.g. "
+            u"because the service has a quorum of its own."_s},
         {u"files"_s,
             u"A further file or directory that should be the same on all machines, or an exception such as '!*.bak'. May be repeated."_s,
             u"PATH"_s},

@@ -273,6 +273,10 @@ Result<NewCluster> readRequestedCluster(const Arguments &arguments, int port)
             return fail(ErrorCode::Usage, u"--check"_s, u"needs a command or URL on one line"_s,
                 u"put a longer command into a script"_s);
     }
+    cluster.areChecksOfRedundancy = arguments.isSet(u"redundancy"_s);
+    if (cluster.areChecksOfRedundancy && cluster.machineChecks.isEmpty())
+        return fail(
+            ErrorCode::Usage, u"--redundancy"_s, u"needs a check"_s, u"add --check COMMAND"_s);
     for (const TypeOption &option : typeOptions()) {
         if (const QString value = arguments.value(option.name); !value.isEmpty())
             cluster.optionValues.insert(option.name, value);

@@ -144,13 +144,15 @@ QStringList differencesFrom(const NewCluster &cluster, const config::Config &con
                 option, cluster.optionValues.value(option.name), config);
     }
     for (const QString &check : cluster.machineChecks) {
-        const auto runsCheck = [&check](const drivers::DriverConfig &driver) {
-            const drivers::ServiceCheck &own = driver.own.as<drivers::CheckSettings>().check;
-            return own.command.isEmpty() ? own.address == QUrl(check)
-                                         : own.command.argv.last() == check;
+        const auto runsCheck = [&](const drivers::DriverConfig &driver) {
+            const auto &own = driver.own.as<drivers::CheckSettings>();
+            return (own.isRedundancy || !cluster.areChecksOfRedundancy)
+                && (own.check.command.isEmpty() ? own.check.address == QUrl(check)
+                                                : own.check.command.argv.last() == check);
         };
         if (std::ranges::none_of(drivers::checksAmong(config.drivers, false), runsCheck))
-            differences += u"no driver runs the check '%1'"_s.arg(check);
+            differences += u"no driver runs the check '%1'%2"_s.arg(
+                check, cluster.areChecksOfRedundancy ? u" with 'redundancy: true'"_s : QString());
     }
     for (const Member &other : cluster.others) {
         if (!isMachineListedInConfig(other, config))

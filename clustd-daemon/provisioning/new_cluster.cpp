@@ -116,6 +116,9 @@ QString driverYamlForChecks(const NewCluster &cluster, QStringList &names)
         text
             += u"  - name: %1\n    type: check  # a machine on which it fails is the last choice as master\n    check: %2\n"_s
                    .arg(names.last(), yamlQuoted(check));
+        if (cluster.areChecksOfRedundancy)
+            text
+                += u"    redundancy: true  # while it fails on one machine, no other may go down\n"_s;
     }
     return text;
 }

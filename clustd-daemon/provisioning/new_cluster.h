@@ -49,6 +49,7 @@ struct NewCluster
     QString stateDir; ///< The state directory. If empty, it is next to the configuration file.
     QByteArray secret;
     QStringList machineChecks; ///< The command or URL of each `type: check` driver.
+    bool areChecksOfRedundancy = false; ///< Those drivers get `redundancy: true`.
     QMap<QString, QString> preflightCommands = {}; ///< By unit.
     QString lastResort = {}; ///< The value of `last_resort`. If empty, the key is not written.
     /// The values of `files`, by unit or by option, such as "--compose". The last driver gets those
