@@ -107,6 +107,7 @@ struct DriverRow
     std::optional<qint64> drainingConnections = {};
     int majorVersion = 0; ///< The major version of the local database; 0 if there is none.
     bool isMountBusy = false; ///< R6: programs other than the service use this driver's mount.
+    bool hasNeverPassed = false; ///< It is a `type: check` that has never passed on its machine.
 
     [[nodiscard]] bool isUp() const { return state == u"started" || state == u"promoted"; }
 
@@ -127,7 +128,8 @@ struct DriverRow
             Field("reports", &DriverRow::reports, Shown::Here),
             Field("draining_connections", &DriverRow::drainingConnections, Shown::IfSet),
             Field("major_version", &DriverRow::majorVersion, Shown::IfSet),
-            Field("mount_busy", &DriverRow::isMountBusy, Shown::Here));
+            Field("mount_busy", &DriverRow::isMountBusy, Shown::Here),
+            Field("never_passed", &DriverRow::hasNeverPassed, Shown::IfSet));
     }
     friend bool operator==(const DriverRow &, const DriverRow &) = default;
 };

@@ -150,12 +150,25 @@ void ProblemFinder::addPendingUpgrade()
             .arg(master->id));
 }
 
+bool ProblemFinder::addAwaitedFirstPass(Level level, const QString &code, const NodeRow &node)
+{
+    const DriverRow *check = checkAwaitingFirstPass(node);
+    if (check == nullptr)
+        return false;
+    add(level, code, {node.id}, tr("the check %1 has never passed on %2").arg(check->name, node.id),
+        firstPassRemedy(node.id, check->name));
+    m_problems.back().output = check->output;
+    return true;
+}
+
 void ProblemFinder::addUnhealthyMachines()
 {
     for (const NodeRow &node : m_status.nodes) {
         const bool isExplained = node.id == m_status.master
             || (m_status.outage && m_status.outage->failedOn == node.id);
         if (node.healthy || !node.isReachable() || isExplained)
+            continue;
+        if (addAwaitedFirstPass(Level::Warning, u"machine-unhealthy"_s, node))
             continue;
         const DriverRow *driver = findBy(node.drivers, &DriverRow::healthy, false);
         add(Level::Warning, u"machine-unhealthy"_s, {node.id},
@@ -210,6 +223,9 @@ void ProblemFinder::addLostRedundancy()
         const QString machine = m_status.redundancyGapMachine.isEmpty()
             ? m_status.redundancyGap.section(u' ', -1)
             : m_status.redundancyGapMachine;
+        const NodeRow *node = m_status.find(machine);
+        if (node && addAwaitedFirstPass(Level::Warning, u"redundancy-unconfirmed"_s, *node))
+            return;
         add(Level::Warning, u"redundancy-unconfirmed"_s, {machine}, m_status.redundancyGap,
             tr("keep all machines running until the check passes; if it keeps failing, repair "
                "what it tests"));

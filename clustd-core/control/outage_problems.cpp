@@ -265,9 +265,13 @@ void ProblemFinder::addFailedService()
     const QString machine = failedMachine(m_status);
     QString name = m_status.outage ? m_status.outage->driver : QString();
     const DriverRow *driver = nullptr;
-    if (const NodeRow *node = m_status.find(machine))
+    if (const NodeRow *node = m_status.find(machine)) {
         driver = name.isEmpty() ? findBy(node->drivers, &DriverRow::healthy, false)
                                 : findBy(node->drivers, &DriverRow::name, name);
+        if (driver != nullptr && driver->hasNeverPassed
+            && addAwaitedFirstPass(Level::Critical, u"service-failed"_s, *node))
+            return;
+    }
     if (driver != nullptr)
         name = driver->name;
     QString cause = name.isEmpty() ? tr("the service failed on %1").arg(machine)

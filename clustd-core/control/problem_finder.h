@@ -41,6 +41,9 @@ private:
     void addUnreachableMachines();
     void addBrokenLinks();
     void addSlowLinks();
+    /// Returns false, and adds nothing, unless checkAwaitingFirstPass() finds a check.
+    [[nodiscard]] bool addAwaitedFirstPass(
+        Problem::Level level, const QString &code, const NodeRow &node);
     void addUnhealthyMachines();
     /// Adds the failed starts that have @p level. They are advice while another successor remains.
     void addFailedStarts(Problem::Level level);

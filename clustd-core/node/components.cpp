@@ -83,7 +83,7 @@ Components::Components(Setup &setup, std::optional<election::DurableState> store
     , policy(mastershipPolicyOptions(self, suitability), election, *services, clock)
     , peers(self, mesh, election, alarms)
     , rollout(self, peers, election, alarms)
-    , checks(self, peers, election, policy, alarms)
+    , checks(self, peers, election, policy, alarms, persistentSettings)
     , history(self)
     , change(self.nodeId(), clock)
     , lookout(self, peers, election, policy, change)

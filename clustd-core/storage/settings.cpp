@@ -3,6 +3,7 @@
 #include "control/maintenance_reasons.h"
 #include "util/enum_names.h"
 
+#include <QJsonArray>
 #include <QJsonDocument>
 #include <QJsonObject>
 
@@ -94,6 +95,8 @@ QByteArray Settings::toJson() const
         object[u"addresses"_s] = hosts;
     if (updateStage != election::UpdateStage::None)
         object[u"update"_s] = nameOfValue(updateStage);
+    if (!passedChecks.isEmpty())
+        object[u"passed_checks"_s] = QJsonArray::fromStringList(passedChecks);
     return QJsonDocument(object).toJson();
 }
 
@@ -141,6 +144,7 @@ Result<Settings> Settings::fromJson(const QByteArray &json)
         settings.addresses[it.key()] = it.value().toString();
     settings.updateStage = valueNamed<election::UpdateStage>(document[u"update"_s].toString())
                                .value_or(election::UpdateStage::None);
+    settings.passedChecks = document[u"passed_checks"_s].toVariant().toStringList();
     return settings;
 }
 

@@ -10,6 +10,7 @@
 
 #include <QByteArray>
 #include <QDateTime>
+#include <QStringList>
 
 #include <algorithm>
 #include <map>
@@ -119,6 +120,7 @@ struct Settings
     /// The last addresses of the host names in `machines`; see lastAddressesOf().
     std::map<QString, QString> addresses = {};
     election::UpdateStage updateStage = {};
+    QStringList passedChecks = {}; ///< The `type: check` drivers that have ever passed here.
 
     /// Returns false if no setting has an expiry time.
     bool shiftExpiryTimes(qint64 ms);

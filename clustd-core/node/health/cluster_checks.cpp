@@ -1,5 +1,6 @@
 #include "node/health/cluster_checks.h"
 
+#include "control/service_facts.h"
 #include "drivers/check_only/check_settings.h"
 #include "drivers/contract/timer_limits.h"
 #include "node/node_text.h"
@@ -55,12 +56,14 @@ QString redundancyGapText(const RedundancyGap &gap)
 } // namespace
 
 ClusterChecks::ClusterChecks(const OwnMachine &self, const Peers &peers,
-    const mastership::ElectionLoop &election, mastership::PolicyLoop &policy, Alarms &alarms)
+    const mastership::ElectionLoop &election, mastership::PolicyLoop &policy, Alarms &alarms,
+    PersistentSettings &settings)
     : m_self(self)
     , m_peers(peers)
     , m_election(election)
     , m_policy(policy)
     , m_alarms(alarms)
+    , m_settings(settings)
 {
 }
 
@@ -85,6 +88,7 @@ void ClusterChecks::update()
     const Instant now = m_self.clock.now();
     const auto before = std::tuple(m_judged, m_ownGap, m_clusterGap, m_awaitsResults);
     m_own = updateOwnChecks();
+    storePassedChecks();
     std::vector<MachineChecks> machines{m_own};
     // A witness's file need not list the drivers, so the peers' checks are expected too.
     std::vector<CheckReport> expected;
@@ -155,8 +159,25 @@ MachineChecks ClusterChecks::updateOwnChecks()
     return own;
 }
 
+/// After a reboot, a failing check must not look like that of a service that is not set up yet.
+void ClusterChecks::storePassedChecks()
+{
+    QStringList passed;
+    for (const CheckReport &check : m_own.checks) {
+        if (check.state.isPassing() || !hasNeverPassed(text(check.name)))
+            passed += text(check.name);
+    }
+    if (passed != m_settings.current().passedChecks)
+        m_settings.modifyAndSave([&passed](auto &settings) { settings.passedChecks = passed; });
+}
+
+bool ClusterChecks::hasNeverPassed(const QString &driver) const
+{
+    return !m_settings.current().passedChecks.contains(driver);
+}
+
 void ClusterChecks::updateAlarm(
-    const QString &code, bool isRedundancy, const control::AlarmMessage &advice)
+    const QString &code, bool isRedundancy, control::AlarmMessage advice)
 {
     QStringList reasons;
     QStringList failed;
@@ -169,6 +190,10 @@ void ClusterChecks::updateAlarm(
         failed += result.driver;
         outputs += result.output;
     }
+    if (!failed.isEmpty()
+        && std::ranges::all_of(failed, [this](const QString &one) { return hasNeverPassed(one); }))
+        advice = {u"the check has never passed on this machine"_s,
+            control::firstPassRemedy(m_self.id(), failed.first())};
     outputs.removeAll(QString());
     outputs.removeDuplicates();
     m_alarms.set(!reasons.isEmpty(), code, m_self.id(),
@@ -226,6 +251,7 @@ void ClusterChecks::fillDetail(PeerDetail &detail) const
             row.isPending = !state.hasFailed();
             row.detail = result.why.isEmpty() ? u"check has no result yet"_s : result.why;
             row.output = result.output;
+            row.hasNeverPassed = hasNeverPassed(result.driver);
         }
         const auto driver = std::ranges::find(configured, row.name, &drivers::DriverConfig::name);
         if (driver != configured.end())

@@ -5,6 +5,7 @@
 #include "mastership/policy_loop.h"
 #include "node/state/alarms.h"
 #include "node/state/peers.h"
+#include "node/state/persistent_settings.h"
 
 #include <map>
 
@@ -18,7 +19,8 @@ class ClusterChecks : public QObject
 public:
     /// All references must outlive this object.
     ClusterChecks(const OwnMachine &self, const Peers &peers,
-        const mastership::ElectionLoop &election, mastership::PolicyLoop &policy, Alarms &alarms);
+        const mastership::ElectionLoop &election, mastership::PolicyLoop &policy, Alarms &alarms,
+        PersistentSettings &settings);
 
     void recordResult(const drivers::CheckRan &result);
     /// Applies the rules. Call it when a peer or the configuration changes, and about once a
@@ -52,7 +54,9 @@ private:
     };
 
     [[nodiscard]] mastership::MachineChecks updateOwnChecks();
-    void updateAlarm(const QString &code, bool isRedundancy, const control::AlarmMessage &advice);
+    void storePassedChecks();
+    [[nodiscard]] bool hasNeverPassed(const QString &driver) const;
+    void updateAlarm(const QString &code, bool isRedundancy, control::AlarmMessage advice);
     [[nodiscard]] const HeardPeer *currentStatusOf(const mesh::PeerView &peer) const;
     [[nodiscard]] mastership::MachineChecks checksOf(const mesh::PeerView &peer) const;
 
@@ -61,6 +65,7 @@ private:
     const mastership::ElectionLoop &m_election;
     mastership::PolicyLoop &m_policy;
     Alarms &m_alarms;
+    PersistentSettings &m_settings;
 
     std::map<QString, drivers::CheckRan> m_results;
     mastership::MachineChecks m_own;
