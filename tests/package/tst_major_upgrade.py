@@ -30,6 +30,7 @@ VIP = f"{hosts.NETWORK}.100"
 PSQL = "runuser -l postgres -- -c 'psql -XAtq -v ON_ERROR_STOP=1 -h /run/postgresql -p 5432'"
 RECORD = "/var/lib/clustd-update/major-upgrade"
 VICTIMS = ("script", "primary", "replica")
+RELOAD = f"kill -HUP $(head -n 1 {hosts.DATA}/postmaster.pid)"
 PREPARE = "rm -r /etc/postgresql/* /var/lib/postgresql/* # A host could not rename a directory of the shared layer."
 # It waits before or after the step that /exchange/hold names, once.
 HOLDING_SSH = """#!/bin/bash
@@ -167,6 +168,7 @@ def a_cluster_runs_the_old_version(site):
 def refusals_change_nothing(site):
     primary, replica = site.with_data[:2]
     extension = f"/usr/lib/postgresql/{OPTIONS.to}/share/extension/amcheck.control"
+    own = f"{hosts.SETTINGS}/conf.d/own.conf"
     with site.writing(hosts.VERSION) as writer:
         site.upgrade(machines=[primary], code=1, text="so name its host too")
         site.upgrade(machines=[primary, *site.machines], code=1, text="named twice")
@@ -174,6 +176,7 @@ def refusals_change_nothing(site):
                 (replica, f"mv {extension} /root", f"mv /root/amcheck.control {extension}", "lacks the extension amcheck"),
                 (replica, f"mkdir -p /etc/postgresql/{site.new}", f"rm -r /etc/postgresql/{OPTIONS.to}", "pg_dropcluster"),
                 (replica, f"echo vacuum_defer_cleanup_age=0 >{hosts.SETTINGS}/conf.d/old.conf", f"rm {hosts.SETTINGS}/conf.d/old.conf", "refuses a setting"),
+                (replica, f"echo \"ssl_crl_file = 'own.crl'\" >{own}; {RELOAD}", f"rm {own}; {RELOAD}", "would not survive"),
                 (primary, f"cp {hosts.CONFIG} /etc/clustd/draft.yml", "rm /etc/clustd/draft.yml", "/etc/clustd/draft.yml name"),
                 (primary, "clustd pause", "clustd resume", "paused")):
             expect(host, fault)
