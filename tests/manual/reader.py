@@ -144,6 +144,20 @@ class Reader:
         return ""
 
 
+class RebootReader(Reader):
+    """For hosts that already have the page's packages, and that return after the reboots which the page begins."""
+
+    def type(self, name, command):
+        host = self.hosts[name]
+        boots = host.boots
+        if command.startswith("apt install "):
+            command = f"dpkg --status {command.removeprefix('apt install ')} >/dev/null"
+        result = super().type(name, command)
+        if command.endswith("--reboot"):
+            until(f"{name} has rebooted", lambda: host.boots > boots and host.is_on, 900)
+        return result
+
+
 def difference(shown, output):
     return "".join(difflib.unified_diff(shown.splitlines(True), output.splitlines(True), "the page", "the real output"))
 

@@ -104,7 +104,7 @@ ELSEWHERE = {
     "systemctl start nginx": "tst_systemd_gate",
     "systemctl disable --now clustd": "tst_systemd_gate",
     "systemctl reload": "tst_systemd_suspension",
-} | dict.fromkeys(tutorial.commands() & PAGES.keys(), "tst_tutorials, tst_https, tst_wordpress or tst_patching")
+} | dict.fromkeys(tutorial.commands() & PAGES.keys(), "tst_tutorials, tst_https, tst_wordpress, tst_patching or tst_kubernetes")
 ELSEWHERE |= {command: "tst_engines" for command, where in PAGES.items() if where.startswith(("docs/MARIADB.md", "docs/UPLOADS.md")) and not command.startswith("clustd")}
 ELSEWHERE |= {command: "tst_update_hosts" for command in PAGES if command.startswith("/usr/share/clustd/rolling-update ")}
 ELSEWHERE |= {command: "tst_major_upgrade" for command in PAGES if command.startswith("/usr/share/clustd/major-upgrade ")}

@@ -14,6 +14,7 @@ PAGES = ("docs/TUTORIAL-WEB.md", "docs/TUTORIAL-POSTGRESQL.md", "docs/TUTORIAL-S
 WORDPRESS = "docs/TUTORIAL-WORDPRESS.md"  # tests/application follows this page.
 HTTPS = "docs/HTTPS.md"  # tests/application follows this page after the web tutorial.
 UPDATES = "docs/TUTORIAL-UPDATES.md"  # tests/package follows this page.
+KUBERNETES = "docs/TUTORIAL-KUBERNETES.md"  # The same
 MACHINES = ("cm-1", "cm-2", "cm-3")
 PLACES = {"all three machines": MACHINES, "cm-1 and cm-2": MACHINES[:2], "cm-2 and cm-3": MACHINES[1:], "the client": ("client",), **{name: (name,) for name in MACHINES}}
 POWER_OFF, POWER_ON, INTERRUPT = ACTIONS = ("Cut the power of cm-1", "Switch cm-1 on again", "Press Ctrl+C")
@@ -53,4 +54,4 @@ def read(page):
 
 def commands():
     """Returns the commands of all tutorials."""
-    return {line.strip() for page in (*PAGES, HTTPS, WORDPRESS, UPDATES) for step in read(page)[1] if step.machines for line in step.command.splitlines()}
+    return {line.strip() for page in (*PAGES, HTTPS, WORDPRESS, UPDATES, KUBERNETES) for step in read(page)[1] if step.machines for line in step.command.splitlines()}

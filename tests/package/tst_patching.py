@@ -19,11 +19,11 @@ import time
 import tutorial
 from cluster import all_at_once, package_parser
 from machines import needs_of
-from reader import Reader, follow_page
+from reader import RebootReader, follow_page
 from rig import checks, debian, hosts, steps
 from rig.checks import check
 from rig.debian_host import RebootingHost
-from rig.shell import expect, run
+from rig.shell import ask, expect, run
 from shop_clients import Shoppers
 
 PACKAGES = ["curl", "gunicorn", "haproxy", "needrestart", "nftables", "openssh-server", "pgbouncer", "postgresql", "procps", "python3-psycopg2",
@@ -54,17 +54,11 @@ RESTART_AND_REBOOT = "systemctl restart pgbouncer shop; touch /run/reboot-requir
 until = functools.partial(checks.until, patience=900)
 
 
-class PatchReader(Reader):
-    """Also waits for the reboots that the page begins."""
-
+class PatchReader(RebootReader):
     def type(self, name, command):
-        host = self.hosts[name]
-        boots = host.boots
-        if command.startswith("apt install "):  # The root has the packages.
-            command = f"dpkg --status {command.removeprefix('apt install ')} >/dev/null; pg_createcluster --start $(ls /usr/lib/postgresql) main -- --no-sync"
         result = super().type(name, command)
-        if command.endswith("--reboot"):
-            until(f"{name} has rebooted", lambda: host.boots > boots and host.is_on)
+        if command.startswith("apt install "):
+            expect(self.hosts[name], "pg_createcluster --start $(ls /usr/lib/postgresql) main -- --no-sync")
         return result
 
 
@@ -113,13 +107,6 @@ class Site:
         print(f"  {title}: {len(shoppers.failures)} of {len(shoppers.confirmed) + len(shoppers.failures)} requests failed in {time.monotonic() - began:.0f} s; "
               f"the slowest took {shoppers.slowest:.1f} s; {lost} rows were lost, and {doubled} doubled", flush=True)
         check(f"requests have failed: {shoppers.failures}", not (shoppers.failures or lost or doubled))
-
-
-def ask(host, line):
-    """Returns whether the line succeeds. The host may be rebooting."""
-    with contextlib.suppress(checks.Failure, OSError):
-        return host.is_on and run(host, line).returncode == 0
-    return False
 
 
 def follows_the_tutorial(site):

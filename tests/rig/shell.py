@@ -1,5 +1,6 @@
 """Commands that root types on a host of a Lab."""
 
+import contextlib
 import functools
 import json
 import subprocess
@@ -21,6 +22,13 @@ def expect(host, line, code=0, text=""):
     done = run(host, line)
     check(f"{host}: {done}", done.returncode == code and text in done.stdout + done.stderr)
     return done.stdout
+
+
+def ask(host, line):
+    """Returns whether the line succeeds. The host may be rebooting."""
+    with contextlib.suppress(checks.Failure, OSError):
+        return host.is_on and run(host, line).returncode == 0
+    return False
 
 
 def status(host):

@@ -99,6 +99,30 @@ private Q_SLOTS:
             says(0, u"status --json"_s, 0, "engine has not passed on cm-3"), kWait);
     }
 
+    void onlyACheckThatHasPassedNeedsARepair()
+    {
+        create(u"type: check, redundancy: true"_s);
+        for (int i = 0; i < 3; ++i)
+            setBroken(i, true);
+        m_cluster->startAll();
+        QTRY_COMPARE_WITH_TIMEOUT(m_cluster->alarms(0).count(u"redundancy-lost"_s), 3, kWait);
+        QTRY_VERIFY_WITH_TIMEOUT(says(0, u"status"_s, 6, "engine has never passed on"), kWait);
+        QVERIFY(!run(0, u"status --json"_s).out.toLower().contains("repair"));
+
+        setBroken(0, false);
+        setBroken(1, false);
+        QTRY_VERIFY_WITH_TIMEOUT(
+            says(0, u"status --exit-code"_s, 8, "engine has never passed on cm-3"), kWait);
+        QVERIFY(!run(0, u"status --json"_s).out.toLower().contains("repair"));
+
+        setBroken(2, false);
+        QTRY_VERIFY_WITH_TIMEOUT(isOk(0), kWait);
+        QCOMPARE(run(2, u"stop"_s).code, 0);
+        setBroken(2, true);
+        m_cluster->start(2);
+        QTRY_VERIFY_WITH_TIMEOUT(says(0, u"status"_s, 0, "Repair the service on cm-3"), kWait);
+    }
+
     void aNewDaemonKnowsTheLastResult()
     {
         create(u"type: check"_s);

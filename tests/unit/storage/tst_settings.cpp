@@ -27,6 +27,7 @@ private Q_SLOTS:
         settings.failedStarts = {{u"db"_s, {u"0a1b"_s, true}}, {u"web"_s, {u"2c3d"_s, false}}};
         settings.addresses = {{u"cm-2.example.org"_s, u"10.0.0.2 fd00::2"_s}};
         settings.updateStage = election::UpdateStage::Stopped;
+        settings.passedChecks = {u"health"_s, u"copies"_s};
         const auto read = Settings::fromJson(settings.toJson());
         QVERIFY(read);
         QVERIFY(*read == settings);

@@ -159,6 +159,7 @@ private Q_SLOTS:
             QTest::newRow(text) << QByteArray(text) << QString::fromUtf8(remedy);
         };
         row("https://127.0.0.1/", "curl -fsS -o /dev/null https://127.0.0.1/");
+        row("https://127.0.0.1:6443/", "'--cacert FILE' for a private CA, and '--cert FILE --key");
         row("ftp://127.0.0.1/", "write http://127.0.0.1:8080/, tcp://");
         row("http://", "write it as http://");
         row("http://127.0.0.1:99999/", "write it as http://");
