@@ -176,19 +176,21 @@ class TestAreas(unittest.TestCase):
 
 
 class TestCi(unittest.TestCase):
-    PHASES = ["install", "package --lintian", "test", "test --all --label-exclude ^(everyday|system)$", "lint", "test --packaged --label-exclude everyday"]
+    PHASES = ["install", "package --lintian", "test", "test --all --label-exclude ^(everyday|system)$", "lint", "test --packaged --label-exclude everyday|checklist"]
 
     def phases(self, failing):
         """Runs .ci/run with a ./dev that fails for the given arguments, and returns the exit code and the outcome of each phase."""
         top = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         shutil.copytree(TOP / ".ci", top / ".ci")
         for name, body in (("dev", f'[ "$*" != "{failing}" ]'), (".dev/at-idle-priority", 'exec "$@"'), ("bin/id", "echo 0"),
-                           ("bin/unshare", 'exec .ci/run "${4##* }"'), ("build/ci-phases", "1 s  passed  ./dev of an earlier run")):
-            (top / name).parent.mkdir(exist_ok=True)
+                           ("bin/unshare", 'exec .ci/run "${4##* }"'), ("build/ci-phases", "1 s  passed  ./dev of an earlier run"),
+                           ("build/dev/test-report.xml", '<testcase name="quick" classname="quick" time="9.5">\n<testcase name="slow" time="12.5">')):
+            (top / name).parent.mkdir(parents=True, exist_ok=True)
             (top / name).write_text(f"#!/bin/sh\n{body}\n")
             (top / name).chmod(0o755)
         done = run(top / ".ci/run", env={"PATH": f"{top}/bin:{os.environ['PATH']}"})
         self.assertRegex(done.stdout, r"\d+ s  in total\n$")
+        self.assertEqual("slowest tests:\n    12 s  slow\n     9 s  quick\nThe phases" in done.stdout, failing != "install")
         return done.returncode, {phase: outcome for outcome, phase in re.findall(r"\d+ s  (\w+)  \./dev (.*)", done.stdout)}
 
     def test_all_phases_run_and_are_timed_although_one_fails(self):
