@@ -11,10 +11,10 @@ WORDS_MAX = 30
 
 class TestChangelog(unittest.TestCase):
     def test_each_version_is_a_summary(self):
-        versions = CHANGELOG.read_text(encoding="utf-8").split("\n## ")[1:]
-        self.assertTrue(versions)
-        for text in versions:
-            with self.subTest(version=text.split()[0]):
+        lists = re.findall(r"(?:^ *[-*] .*\n(?: .*\n)*)+", CHANGELOG.read_text(encoding="utf-8"), re.M)
+        self.assertTrue(lists)
+        for text in lists:
+            with self.subTest(start=text[:40]):
                 bullets = re.split(r"^ *[-*] ", text, flags=re.M)[1:]
                 self.assertEqual([bullet for bullet in bullets if len(bullet.split()) > WORDS_MAX], [])
                 security = [bullet for bullet in bullets if bullet.startswith("**Security")]
