@@ -80,8 +80,8 @@ QList<AlarmText> serviceAlarms()
             u"clustd, it could not rejoin the cluster. If a reload has added the driver, clustd "
             u"does not start it, and the other drivers continue."_s,
             u"The command must succeed when the service is already stopped. [[clustd retries it "
-            u"every minute. If you change the command in the configuration, restart clustd "
-            u"on {machine}.]]"_s},
+            u"every minute. If you change the command, run `clustd apply` for a newly added "
+            u"driver, and otherwise restart clustd on {machine}.]]"_s},
         {u"cleanup-incomplete"_s,
             u"A service from a previous run of clustd may still be running. The machine "
             u"cannot become master until that has stopped."_s,
@@ -391,7 +391,7 @@ QList<AlarmText> machineAlarms()
         {u"state-disk"_s,
             u"`state_dir` or the directory of the fence plan is unusable: it has less than 64 "
             u"KiB free, is read-only, hangs, or was moved or emptied. The machine cannot be "
-            u"master. A master hands over after 8 s, if the others can elect a successor "
+            u"master. A master hands over after 8 s, if the cluster can serve and commit "
             u"without it. If files were deleted or a vote "
             u"cannot be stored, clustd restarts on the machine."_s,
             u"Free disk space on {machine}, or repair the file system and its permissions; "
