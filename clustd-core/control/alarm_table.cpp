@@ -106,13 +106,13 @@ QList<AlarmText> serviceAlarms()
         {u"check-failed"_s,
             u"A driver of `type: check` fails on this machine. Unless it has `on_failure: ignore`, "
             u"the machine ranks last, and a master hands over to a machine that passes."_s,
-            u"Repair what the check tests on {machine}; clustd restarts nothing. `clustd "
+            u"[[Repair what the check tests on {machine}; clustd restarts nothing.]] `clustd "
             u"driver test {driver} check` shows its whole output. If the check is wrong, "
             u"correct it and run `clustd apply`."_s},
         {u"redundancy-lost"_s,
             u"A check with `redundancy: true` fails on this machine, so the data may not survive "
             u"the loss of any machine."_s,
-            u"Repair the replication, or wait until it has caught up. Restart no machine "
+            u"[[Repair the replication, or wait until it has caught up.]] Restart no machine "
             u"meanwhile: "
             u"the one that reports the failure may have the only good copy. See "
             u"[drivers/check.md](drivers/check.md#redundancy)."_s},

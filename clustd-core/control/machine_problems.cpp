@@ -152,11 +152,16 @@ void ProblemFinder::addPendingUpgrade()
 
 bool ProblemFinder::addAwaitedFirstPass(Level level, const QString &code, const NodeRow &node)
 {
-    const DriverRow *check = checkAwaitingFirstPass(node);
-    if (check == nullptr)
+    const DriverRow *check = findBy(node.drivers, &DriverRow::healthy, false);
+    const bool hasFault = std::ranges::any_of(node.drivers,
+        [](const DriverRow &driver) { return !driver.healthy && !driver.hasNeverPassed; });
+    if (check == nullptr || hasFault)
         return false;
     add(level, code, {node.id}, tr("the check %1 has never passed on %2").arg(check->name, node.id),
-        firstPassRemedy(node.id, check->name));
+        tr("set up the service on %1. If it already runs, 'clustd driver test %2 check' there "
+           "shows why "
+           "the check fails")
+            .arg(node.id, check->name));
     m_problems.back().output = check->output;
     return true;
 }

@@ -41,7 +41,8 @@ private:
     void addUnreachableMachines();
     void addBrokenLinks();
     void addSlowLinks();
-    /// Returns false, and adds nothing, unless checkAwaitingFirstPass() finds a check.
+    /// Adds a problem and returns true if the failing drivers of @p node are all checks that have
+    /// never passed there. Such a machine needs no repair.
     [[nodiscard]] bool addAwaitedFirstPass(
         Problem::Level level, const QString &code, const NodeRow &node);
     void addUnhealthyMachines();

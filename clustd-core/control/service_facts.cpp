@@ -1,7 +1,5 @@
 #include "control/service_facts.h"
 
-#include "util/find_by.h"
-
 #include <algorithm>
 
 namespace clustd::control {
@@ -67,19 +65,6 @@ bool hasMissedTenure(const NodeRow &node)
 {
     const DriverRow *driver = replicatedDriver(node);
     return node.lagging && driver != nullptr && driver->type == u"exec";
-}
-
-const DriverRow *checkAwaitingFirstPass(const NodeRow &node)
-{
-    const bool hasFault = std::ranges::any_of(node.drivers,
-        [](const DriverRow &driver) { return !driver.healthy && !driver.hasNeverPassed; });
-    return hasFault ? nullptr : findBy(node.drivers, &DriverRow::healthy, false);
-}
-
-QString firstPassRemedy(const QString &machine, const QString &driver)
-{
-    return u"set up the service on %1. If it already runs, 'clustd driver test %2 check' there "
-           u"shows why the check fails"_s.arg(machine, driver);
 }
 
 std::optional<int> percentCopied(const CopyRow &copy)

@@ -16,13 +16,6 @@ namespace clustd::control {
 /// whole tenure (D12).
 [[nodiscard]] bool hasMissedTenure(const NodeRow &node);
 
-/// Returns a failing check of @p node if all its failing drivers are checks that have never passed
-/// there, or null. Such a machine needs no repair, because its service is not set up yet.
-[[nodiscard]] const DriverRow *checkAwaitingFirstPass(const NodeRow &node);
-
-/// Returns the remedy for such a check, as a clause.
-[[nodiscard]] QString firstPassRemedy(const QString &machine, const QString &driver);
-
 /// Returns the progress of a base backup, or nothing while its size is unknown.
 [[nodiscard]] std::optional<int> percentCopied(const CopyRow &copy);
 

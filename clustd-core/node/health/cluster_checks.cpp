@@ -1,6 +1,5 @@
 #include "node/health/cluster_checks.h"
 
-#include "control/service_facts.h"
 #include "drivers/check_only/check_settings.h"
 #include "drivers/contract/timer_limits.h"
 #include "node/node_text.h"
@@ -131,7 +130,7 @@ void ClusterChecks::update()
         u"check-failed"_s, false, {u"clustd restarts nothing"_s, u"repair what the check tests"_s});
     updateAlarm(u"redundancy-lost"_s, true,
         {u"the data may not survive the loss of a machine"_s,
-            u"keep all machines running until the check passes"_s});
+            u"keep all machines running, and repair the replication unless it catches up"_s});
     if (before != std::tie(m_judged, m_ownGap, m_clusterGap, m_awaitsResults)) {
         m_policy.tell(m_judged);
         Q_EMIT changed();
@@ -193,7 +192,7 @@ void ClusterChecks::updateAlarm(
     if (!failed.isEmpty()
         && std::ranges::all_of(failed, [this](const QString &one) { return hasNeverPassed(one); }))
         advice = {u"the check has never passed on this machine"_s,
-            control::firstPassRemedy(m_self.id(), failed.first())};
+            u"set up the service here if it does not run yet"_s};
     outputs.removeAll(QString());
     outputs.removeDuplicates();
     m_alarms.set(!reasons.isEmpty(), code, m_self.id(),
