@@ -76,6 +76,7 @@ def start_proxy(host, first):
     """Its log has a line for each change of a service."""
     expect(first, f"""echo '{{"apiVersion": "v1", "kind": "Node", "metadata": {{"name": "{host.name}"}},
         "status": {{"addresses": [{{"type": "InternalIP", "address": "{host.address}"}}]}}}}' | {KUBECTL} create -f -""")
-    copy_files(first, host, "/etc/kubernetes", "admin.conf")
+    if not host.read("/etc/kubernetes/admin.conf"):
+        copy_files(first, host, "/etc/kubernetes", "admin.conf")
     start_unit(host, "kube-proxy", "kube-proxy --kubeconfig /etc/kubernetes/admin.conf --proxy-mode nftables --cluster-cidr 10.244.0.0/16 --vmodule config=4 "
                "--oom-score-adj 0 --conntrack-max-per-core 0 --conntrack-tcp-timeout-established 0 --conntrack-tcp-timeout-close-wait 0")
