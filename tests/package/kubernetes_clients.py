@@ -41,7 +41,7 @@ class Clients:
     """Changes a service on a new connection each time, and notes when the worker's kube-proxy sees the changes."""
 
     def __init__(self, worker, port):
-        self.written, self.seen = [], []
+        self.written, self.seen, self.failed = [], [], []
         self._port, self._tls = port, tls_context(worker.read("/etc/kubernetes/admin.conf"))
         self._is_over = threading.Event()
         self._log = worker.start("exec journalctl --follow --lines 0 --output cat --unit kube-proxy", stdout=subprocess.PIPE, text=True)
@@ -58,15 +58,18 @@ class Clients:
         for thread in self._threads:
             thread.join()
 
+    def restart_counting(self):
+        self.written, self.seen, self.failed = self.written[-1:], self.seen[-1:], []
+
     def await_steady(self, seconds):
-        """Waits until writes and the watch have both worked for that long, without a pause of a second."""
+        """Waits until writes and the watch have both worked for that long, without a failure or a pause of a second."""
         began = time.monotonic()
 
         def is_steady(times):
             now = time.monotonic()
             return now - began > seconds and longest_pause([now - seconds, now, *(one for one in times if one > now - seconds)]) < 1
 
-        until("writes and the watch work", lambda: is_steady(self.written) and is_steady(self.seen))
+        until("writes and the watch work", lambda: is_steady(self.written) and is_steady(self.seen) and max(self.failed, default=0) < time.monotonic() - seconds)
 
     def _write(self):
         with concurrent.futures.ThreadPoolExecutor(32) as pool:
@@ -79,7 +82,8 @@ class Clients:
             connection.request("PATCH", f"/api/v1/namespaces/default/services/{SERVICE}", json.dumps({"metadata": {"annotations": {"time": str(time.time())}}}),
                                {"Content-Type": "application/merge-patch+json"})
             if connection.getresponse().status == 200:
-                self.written.append(time.monotonic())
+                return self.written.append(time.monotonic())
+        self.failed.append(time.monotonic())
 
     def _watch(self):
         for line in self._log.stdout:

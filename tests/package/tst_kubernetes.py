@@ -112,20 +112,23 @@ class Site:
 
     def measure(self, title, fault, repair, limit):
         """Applies the fault to the holder of the address. With clustd, no pause may exceed the limit."""
-        writes, watches = [], []
+        writes, watches, failures = [], [], []
         for _ in range(OPTIONS.repeat):
             self.await_rest()
             with Clients(self.worker, self.port) as clients:
                 clients.await_steady(5)
-                host, clients.written, clients.seen = until("one machine has the address", self.holder), clients.written[-1:], clients.seen[-1:]
+                host = until("one machine has the address", self.holder)
+                clients.restart_counting()
                 fault(host)
                 clients.await_steady(10)
             writes.append(longest_pause(clients.written))
             watches.append(longest_pause(clients.seen))
+            failures.append(len(clients.failed))
             check("the address has not moved", OPTIONS.keepalived or self.holder() not in (host, None))
             repair(host)
-        print(f"  {title}: " + "; ".join(f"{name} paused for {statistics.median(pauses):.1f} s (at most {max(pauses):.1f} s)"
-                                         for name, pauses in (("writes", writes), ("the watch", watches))), flush=True)
+        print(f"  {title}: {statistics.median(failures):.0f} writes failed (at most {max(failures)})",
+              *(f"{name} paused for {statistics.median(pauses):.1f} s (at most {max(pauses):.1f} s)" for name, pauses in (("writes", writes), ("the watch", watches))),
+              sep="; ", flush=True)
         check(f"a pause was longer than {limit} s", OPTIONS.keepalived or max(writes + watches) < limit)
 
 
