@@ -108,6 +108,8 @@ struct DriverRow
     int majorVersion = 0; ///< The major version of the local database; 0 if there is none.
     bool isMountBusy = false; ///< R6: programs other than the service use this driver's mount.
     bool hasNeverPassed = false; ///< It is a `type: check` that has never passed on its machine.
+    bool isRedundancy = false; ///< It is a `type: check` with `redundancy: true`.
+    bool hasLastRunFailed = false; ///< Of a `type: check`, even if `retries` tolerates that.
 
     [[nodiscard]] bool isUp() const { return state == u"started" || state == u"promoted"; }
 
@@ -129,7 +131,9 @@ struct DriverRow
             Field("draining_connections", &DriverRow::drainingConnections, Shown::IfSet),
             Field("major_version", &DriverRow::majorVersion, Shown::IfSet),
             Field("mount_busy", &DriverRow::isMountBusy, Shown::Here),
-            Field("never_passed", &DriverRow::hasNeverPassed, Shown::IfSet));
+            Field("never_passed", &DriverRow::hasNeverPassed, Shown::IfSet),
+            Field("redundancy", &DriverRow::isRedundancy, Shown::ToMachines),
+            Field("last_run_failed", &DriverRow::hasLastRunFailed, Shown::ToMachines));
     }
     friend bool operator==(const DriverRow &, const DriverRow &) = default;
 };

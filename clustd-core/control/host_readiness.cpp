@@ -24,6 +24,20 @@ QString describeAlarm(const NodeRow &node, const ClusterStatus &status, const QS
     return {};
 }
 
+/// R9: a check that times out needs several seconds to use up its retries.
+QString whyRedundancyIsInDoubt(const ClusterStatus &status)
+{
+    if (!status.redundancyGap.isEmpty())
+        return status.redundancyGap;
+    for (const NodeRow &node : status.nodes) {
+        for (const DriverRow &driver : node.drivers) {
+            if (driver.isRedundancy && driver.hasLastRunFailed)
+                return u"the redundancy check %1 has just failed on %2"_s.arg(driver.name, node.id);
+        }
+    }
+    return {};
+}
+
 /// If the service has failed on all candidates, a machine that cannot run it either is not missed.
 bool isOutageIndependentOf(const NodeRow &self, const ClusterStatus &status)
 {
@@ -90,7 +104,7 @@ QStringList obstaclesToStop(const ClusterStatus &status, StopWaivers waivers)
     if (status.reloading)
         obstacles << u"the drivers have not finished a reload"_s;
     if (!waivers.ignoresRedundancy)
-        obstacles << status.redundancyGap;
+        obstacles << whyRedundancyIsInDoubt(status);
     for (const NodeRow &node : status.nodes) {
         if (node.id == self->id)
             continue;

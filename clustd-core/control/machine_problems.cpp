@@ -27,6 +27,23 @@ bool hasSpareVoter(const ClusterStatus &status)
     return status.election == u"etcd" || status.quorum.reachable > status.quorum.needed;
 }
 
+/// Returns a check that has never passed on @p node, unless another driver has a fault there. Such
+/// a machine needs no repair.
+/// @param isOfRedundancy considers only the redundancy checks
+const DriverRow *checkAwaitingFirstPass(const NodeRow &node, bool isOfRedundancy)
+{
+    const DriverRow *check = nullptr;
+    for (const DriverRow &driver : node.drivers) {
+        if (isOfRedundancy && !driver.isRedundancy)
+            continue;
+        if (!driver.hasNeverPassed && (!driver.healthy || (isOfRedundancy && driver.isPending)))
+            return nullptr;
+        if (driver.hasNeverPassed && check == nullptr && (isOfRedundancy || !driver.healthy))
+            check = &driver;
+    }
+    return node.isReachable() ? check : nullptr;
+}
+
 bool isBeingRepaired(const NodeRow &node, const ClusterStatus &status)
 {
     return std::ranges::any_of(status.alarms, [&node](const AlarmRow &alarm) {
@@ -152,10 +169,8 @@ void ProblemFinder::addPendingUpgrade()
 
 bool ProblemFinder::addAwaitedFirstPass(Level level, const QString &code, const NodeRow &node)
 {
-    const DriverRow *check = findBy(node.drivers, &DriverRow::healthy, false);
-    const bool hasFault = std::ranges::any_of(node.drivers,
-        [](const DriverRow &driver) { return !driver.healthy && !driver.hasNeverPassed; });
-    if (check == nullptr || hasFault)
+    const DriverRow *check = checkAwaitingFirstPass(node, false);
+    if (check == nullptr)
         return false;
     add(level, code, {node.id}, tr("the check %1 has never passed on %2").arg(check->name, node.id),
         tr("set up the service on %1. If it already runs, 'clustd driver test %2 check' there "
@@ -229,8 +244,10 @@ void ProblemFinder::addLostRedundancy()
             ? m_status.redundancyGap.section(u' ', -1)
             : m_status.redundancyGapMachine;
         const NodeRow *node = m_status.find(machine);
-        if (node && addAwaitedFirstPass(Level::Warning, u"redundancy-unconfirmed"_s, *node))
-            return;
+        if (const DriverRow *check = node ? checkAwaitingFirstPass(*node, true) : nullptr)
+            return add(Level::Warning, u"redundancy-unconfirmed"_s, {machine},
+                tr("the redundancy check %1 has never passed on %2").arg(check->name, machine),
+                tr("keep all machines running until the service on %1 is set up").arg(machine));
         add(Level::Warning, u"redundancy-unconfirmed"_s, {machine}, m_status.redundancyGap,
             tr("keep all machines running until the check passes; if it keeps failing, repair "
                "what it tests"));

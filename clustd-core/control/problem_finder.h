@@ -42,7 +42,7 @@ private:
     void addBrokenLinks();
     void addSlowLinks();
     /// Adds a problem and returns true if the failing drivers of @p node are all checks that have
-    /// never passed there. Such a machine needs no repair.
+    /// never passed there.
     [[nodiscard]] bool addAwaitedFirstPass(
         Problem::Level level, const QString &code, const NodeRow &node);
     void addUnhealthyMachines();

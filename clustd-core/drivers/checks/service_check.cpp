@@ -26,9 +26,10 @@ ServiceCheck readServiceCheck(const yaml::Section &driver, yaml::Reading &readin
     driver.isKeyword(key, scheme + node->text.mid(scheme.size()));
     if (scheme == u"https") {
         driver.fault(key, u"addresses with https are not supported"_s,
-            u"use a command: 'curl -fsS -o /dev/null %1'. Add '--cacert FILE' for a private CA, "
-            u"and "
-            u"'--cert FILE --key FILE' for a client certificate"_s.arg(shellQuoted(node->text)));
+            u"use a command such as: curl -fsS -o /dev/null %1 (add '--cacert FILE' for a private "
+            u"CA, and "
+            u"'--cert FILE --key FILE' for a client certificate, with files outside /root and /home)"_s
+                .arg(shellQuoted(node->text)));
         return {};
     }
     if (scheme != u"http" && scheme != u"tcp") {

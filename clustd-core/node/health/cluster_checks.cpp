@@ -71,7 +71,7 @@ void ClusterChecks::recordResult(const drivers::CheckRan &result)
     const drivers::CheckRan before = std::exchange(m_results[result.driver], result);
     update();
     if (m_isAnyPeerWaiting || before.state.verdict != result.state.verdict
-        || before.why != result.why)
+        || before.why != result.why || (before.state.failures > 0) != (result.state.failures > 0))
         Q_EMIT changed();
 }
 
@@ -161,13 +161,10 @@ MachineChecks ClusterChecks::updateOwnChecks()
 /// After a reboot, a failing check must not look like that of a service that is not set up yet.
 void ClusterChecks::storePassedChecks()
 {
-    QStringList passed;
     for (const CheckReport &check : m_own.checks) {
-        if (check.state.isPassing() || !hasNeverPassed(text(check.name)))
-            passed += text(check.name);
+        if (const QString name = text(check.name); check.state.isPassing() && hasNeverPassed(name))
+            m_settings.modifyAndSave([&name](auto &settings) { settings.passedChecks += name; });
     }
-    if (passed != m_settings.current().passedChecks)
-        m_settings.modifyAndSave([&passed](auto &settings) { settings.passedChecks = passed; });
 }
 
 bool ClusterChecks::hasNeverPassed(const QString &driver) const
@@ -192,7 +189,8 @@ void ClusterChecks::updateAlarm(
     if (!failed.isEmpty()
         && std::ranges::all_of(failed, [this](const QString &one) { return hasNeverPassed(one); }))
         advice = {u"the check has never passed on this machine"_s,
-            u"set up the service here if it does not run yet"_s};
+            (isRedundancy ? u"keep all machines running, and "_s : QString())
+                + u"set up the service here if it does not run yet"_s};
     outputs.removeAll(QString());
     outputs.removeDuplicates();
     m_alarms.set(!reasons.isEmpty(), code, m_self.id(),
@@ -246,6 +244,8 @@ void ClusterChecks::fillDetail(PeerDetail &detail) const
             (now - state.since) / 1ms, (now - state.ranAt) / 1ms});
 
         control::DriverRow row{result.driver, u"check"_s, u"started"_s, !state.hasFailed(), {}};
+        row.isRedundancy = check.isRedundancy;
+        row.hasLastRunFailed = state.failures > 0;
         if (!state.isPassing()) {
             row.isPending = !state.hasFailed();
             row.detail = result.why.isEmpty() ? u"check has no result yet"_s : result.why;

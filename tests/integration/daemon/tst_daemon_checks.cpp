@@ -123,6 +123,16 @@ private Q_SLOTS:
         QTRY_VERIFY_WITH_TIMEOUT(says(0, u"status"_s, 0, "Repair the service on cm-3"), kWait);
     }
 
+    void oneFailedRunKeepsAHostFromStopping()
+    {
+        create(u"type: check, redundancy: true, retries: 1000"_s);
+        QCOMPARE(m_cluster->startOnFirst(), QString());
+        QTRY_VERIFY_WITH_TIMEOUT(says(1, u"host may-stop"_s, 0, "may stop"), kWait);
+        setBroken(2, true);
+        QTRY_VERIFY_WITH_TIMEOUT(says(1, u"host may-stop"_s, 6, "just failed on cm-3"), kWait);
+        QVERIFY(isOk(0));
+    }
+
     void aNewDaemonKnowsTheLastResult()
     {
         create(u"type: check"_s);

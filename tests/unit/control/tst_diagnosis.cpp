@@ -148,6 +148,25 @@ private Q_SLOTS:
         QCOMPARE(problemOf(status, u"cannot-serve"_s).drivers, QStringList());
     }
 
+    void aCheckThatHasNeverPassedNeedsNoRepair()
+    {
+        ClusterStatus status = sampleStatus();
+        status.redundancyGap = u"the redundancy check copies has not passed on cm-2"_s;
+        std::vector<DriverRow> &drivers = status.nodes[1].drivers;
+        drivers = {{u"api"_s, u"check"_s, u"started"_s, false, {}},
+            {u"copies"_s, u"check"_s, u"started"_s, true, {}}};
+        status.nodes[1].healthy = false;
+        drivers[0].hasNeverPassed = drivers[1].isRedundancy = drivers[1].isPending = true;
+        QVERIFY(problemOf(status, u"machine-unhealthy"_s).remedy.startsWith(u"Set up the service"));
+        QCOMPARE(problemOf(status, u"redundancy-unconfirmed"_s).cause, status.redundancyGap);
+
+        drivers[1].hasNeverPassed = true;
+        QCOMPARE(problemOf(status, u"redundancy-unconfirmed"_s).remedy,
+            u"Keep all machines running until the service on cm-2 is set up."_s);
+        drivers.push_back({u"web"_s, u"exec"_s, u"failed"_s, false, {}});
+        QVERIFY(problemOf(status, u"machine-unhealthy"_s).remedy.startsWith(u"Repair"));
+    }
+
     void aFailedServiceIsCuredByAHealthyMachineInMaintenance()
     {
         QCOMPARE(firstRemedy(failedSuccessorStatus()),

@@ -229,6 +229,18 @@ private Q_SLOTS:
         QVERIFY(!toStop(status, {.ignoresRedundancy = true}).contains(u"copies"));
     }
 
+    void oneFailedRunOfARedundancyCheckIsAnObstacle()
+    {
+        ClusterStatus status = seenBy(2);
+        DriverRow &check = status.nodes[2].drivers.emplace_back(
+            DriverRow{u"api"_s, u"check"_s, u"started"_s, true, {}});
+        check.hasLastRunFailed = true;
+        QCOMPARE(toStop(status), QString());
+        check.isRedundancy = true;
+        QCOMPARE(toStop(status), u"the redundancy check api has just failed on cm-3"_s);
+        QCOMPARE(toStop(status, {.ignoresRedundancy = true}), QString());
+    }
+
     void aHostWithAMemberOfEtcdNeedsTheOtherMembers()
     {
         ClusterStatus status = seenBy(2);
