@@ -128,6 +128,13 @@ std::string DataJudge::firstStartRefusal() const
     const std::string rivals = missing.empty() ? rivalsText() : std::string();
     if (!rivals.empty() || !newer.empty() || !missing.empty())
         return !rivals.empty() ? rivals : !newer.empty() ? newer : missing;
+    // D18: machines in a new directory vote fully, but only a candidate's new directory explains
+    // why its data have no token.
+    if (m_local.isLearner() && !m_local.service().isInNewDirectory
+        && !mutated(Mutation::RestoredCopyJoinsUpgrade)
+        && std::ranges::any_of(m_cluster.peers().all(),
+            [](const Peer &peer) { return peer.service.isInNewDirectory; }))
+        return "its data were replaced, and may lack commits: " + choice + " gives those up";
     const std::optional<Term> lost = findMissingTenure();
     if (!lost)
         return {};

@@ -61,6 +61,7 @@ enum class Mutation {
     RebuildsOverlap, ///< D17: a replica still counts after its rebuild was approved
     OutdatedCopyWins, ///< D18: nobody compares a new data directory with the commit marks
     OutdatedCopyVotesItselfIn, ///< D18: granting a vote makes an outdated copy count
+    RestoredCopyJoinsUpgrade, ///< D18: the votes for a new directory also elect a restored one
     TooFewCopies, ///< D3: beside a witness, a commit waits for one machine less
     FewerCopiesAtOnce, ///< D3: a new master needs fewer copies before its set is stored
     ResizeWithFewerCopies, ///< D3: the set changes its size under the rule of the smaller quorum

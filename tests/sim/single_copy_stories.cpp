@@ -90,19 +90,29 @@ void upgradedPrimaryCommitsAlone(SimCluster &cluster)
     expectCommitsDuringTheCopies(grown, layout);
 }
 
-/// J3: a base backup into an empty directory makes its machine a learner. The only copy is
-/// elected again, unless it was restored.
+/// J3, D18: an empty directory is absent until its base backup ends, which makes its machine a
+/// learner. The only copy is elected again, unless it was restored.
 void soleCopyReturnsDuringAllBackups(SimCluster &cluster)
 {
     const std::string_view layout = anyLayout(cluster);
     LayoutCluster grown(cluster, layout);
+    const auto forEachReplica = [&](const std::function<void(std::size_t)> &change) {
+        for (std::size_t host = 1; host < layout.size(); ++host) {
+            if (grown[host].keepsData())
+                change(host);
+        }
+    };
+    const auto endBackup = [&](std::size_t host) { cluster.data()->recreate(host, false); };
     setPower(cluster, layout.size(), false);
-    grown.upgradeOn(0);
+    cluster.data()->upgrade(0);
+    grown.nameNewDirectory();
+    forEachReplica([&](std::size_t host) { cluster.data()->setAbsent(host, true); });
     grown.blockReplicas(true);
     setPower(cluster, layout.size(), true);
     grown.expectCommits("the upgrade");
-    for (std::size_t host = 1; host < layout.size(); ++host)
-        cluster.data()->recreate(host, false);
+    const bool haveBackupsEnded = cluster.random().chance(1, 2);
+    if (haveBackupsEnded)
+        forEachReplica(endBackup);
     grown.blockReplicas(true);
     grown.wait(2);
     grown.powerOff({0});
