@@ -310,6 +310,26 @@ def a_lost_replica_is_taken_in_later(site):
     site.await_rest()
 
 
+def only_a_current_primary_returns_during_the_backups(site):
+    """The replicas copy slowly, so the primary has the only copy when it restarts, and when it is restored."""
+    site.form()
+    primary, data, backup = site.primary(), f"/var/lib/postgresql/{site.new}", f"/usr/lib/postgresql/{OPTIONS.to}/bin/pg_basebackup"
+    for host in site.with_data:
+        host.box.write("exchange/slow", '#!/bin/sh\nexec $0.real --max-rate 32k "$@"\n', 0o755)
+        expect(host, f"mv {backup} {backup}.real; cp /exchange/slow {backup}")
+    with site.writing(OPTIONS.to) as writer:
+        os.killpg(site.start(hold="after analyze").pid, signal.SIGKILL)
+        site.proceed()
+        writer.await_commit()
+        expect(primary, f"systemctl stop clustd; cp -a {data} /root/copy; systemctl start clustd")
+        writer.await_commit()
+        until("the stamp changes", lambda: run(primary, f"cmp {data}/clustd.stamp /root/copy/clustd.stamp").returncode == 1)
+    expect(primary, f"systemctl stop clustd; rm -r {data}; mv /root/copy {data}; systemctl start clustd")
+    until("the primary refuses", lambda: "its data were replaced" in run(primary, "clustd status --json").stdout)
+    expect(primary, "clustd status --wait 10s --for served", 7)
+    expect(primary, f"clustd switchover --to {primary.name} --accept-loss")
+
+
 def a_second_run_completes_an_interrupted_one(site):
     """One cluster serves for as long as the runs end with the old version."""
     early = ["after prepare", "after hold", "after stop_primary", "after stop_replica", "after upgrade"]
@@ -345,7 +365,7 @@ def interrupt(site, point, victim):
 
 STORY = [a_cluster_runs_the_old_version, refusals_change_nothing, a_failure_returns_to_the_old_version, the_upgrade_keeps_every_commit,
          a_replica_is_the_way_back, an_overtaken_run_does_not_claim_the_old_version, a_lost_primary_does_not_resume_after_the_way_back,
-         a_lost_replica_is_taken_in_later, a_second_run_completes_an_interrupted_one]
+         a_lost_replica_is_taken_in_later, only_a_current_primary_returns_during_the_backups, a_second_run_completes_an_interrupted_one]
 
 
 def main():

@@ -62,11 +62,19 @@ public:
     {
         cluster.data()->upgrade(primary);
         for (std::size_t host = 0; host < cluster.size(); ++host) {
-            if (!cluster.machine(host).keepsData() || !administrator.isMember(host))
-                continue;
-            if (host != primary)
+            if (host != primary && cluster.machine(host).keepsData()
+                && administrator.isMember(host))
                 cluster.data()->recreate(host, false);
-            cluster.machine(host).setDataRules(election::DataRules{true, 0, kDataDirectory + 1});
+        }
+        nameNewDirectory();
+    }
+
+    void nameNewDirectory()
+    {
+        for (std::size_t host = 0; host < cluster.size(); ++host) {
+            if (cluster.machine(host).keepsData() && administrator.isMember(host))
+                cluster.machine(host).setDataRules(
+                    election::DataRules{true, 0, kDataDirectory + 1});
         }
     }
 

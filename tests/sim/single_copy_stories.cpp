@@ -5,6 +5,7 @@
 #include "sim/layout_cluster.h"
 
 #include <array>
+#include <functional>
 #include <string_view>
 
 namespace clustd::sim {
@@ -128,6 +129,8 @@ void soleCopyReturnsDuringAllBackups(SimCluster &cluster)
         return;
     }
     grown.expectCommits("the primary's return");
+    if (!haveBackupsEnded)
+        forEachReplica(endBackup);
     grown.blockReplicas(false);
     grown.settle("the base backups");
 }
