@@ -2,6 +2,7 @@
 
 #include "election/first_copy.h"
 #include "election/mutation.h"
+#include "election/set_change.h"
 #include "election/trace_text.h"
 
 #include <algorithm>
@@ -128,12 +129,14 @@ std::string DataJudge::firstStartRefusal() const
     const std::string rivals = missing.empty() ? rivalsText() : std::string();
     if (!rivals.empty() || !newer.empty() || !missing.empty())
         return !rivals.empty() ? rivals : !newer.empty() ? newer : missing;
-    // D18: machines in a new directory vote fully, but only a candidate's new directory explains
-    // why its data have no token.
+    // D16: the replicas cannot tell what a primary has committed alone.
+    const auto isSetAside = [this](const Member &member) {
+        return member.isWitness && !m_cluster.isWitnessByFile(member.id);
+    };
     if (m_local.isLearner() && !m_local.service().isInNewDirectory
-        && !mutated(Mutation::RestoredCopyJoinsUpgrade)
-        && std::ranges::any_of(m_cluster.peers().all(),
-            [](const Peer &peer) { return peer.service.isInNewDirectory; }))
+        && countElectable(m_cluster.set()->members()) == 1
+        && std::ranges::any_of(m_cluster.set()->members(), isSetAside)
+        && !mutated(Mutation::RestoredSoleCopyWins))
         return "its data were replaced, and may lack commits: " + choice + " gives those up";
     const std::optional<Term> lost = findMissingTenure();
     if (!lost)

@@ -61,14 +61,13 @@ enum class Mutation {
     RebuildsOverlap, ///< D17: a replica still counts after its rebuild was approved
     OutdatedCopyWins, ///< D18: nobody compares a new data directory with the commit marks
     OutdatedCopyVotesItselfIn, ///< D18: granting a vote makes an outdated copy count
-    RestoredCopyJoinsUpgrade, ///< D18: the votes for a new directory also elect a restored one
     TooFewCopies, ///< D3: beside a witness, a commit waits for one machine less
     FewerCopiesAtOnce, ///< D3: a new master needs fewer copies before its set is stored
     ResizeWithFewerCopies, ///< D3: the set changes its size under the rule of the smaller quorum
     StandbyBesideWitness, ///< D4: a standby can be elected in every synchronous set
     LearnersHoldAllCopies, ///< J3: as many learners as a commit has copies may elect
     SoleCopyAwaitsLearners, ///< J3: learners keep the only electable member from being elected
-    RestoredSoleCopyWins, ///< J3: the only electable member is elected although it is a learner
+    RestoredSoleCopyWins, ///< D16: the only copy is elected although it was restored
     TouchedCopyForgets, ///< D5
     ReplayedTokenCounts, ///< D1: the token is that of what was replayed, not of what was received
     DataUnderMandate, ///< D9: a master promotes data that came in after its election

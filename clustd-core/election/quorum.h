@@ -27,8 +27,7 @@ template <typename Predicate> [[nodiscard]] bool isMajority(const VoterSet &set,
     const VoterSet &set, const std::vector<NodeId> &learners)
 {
     const auto isElectableLearner = [&](const Member &member) {
-        return !member.isWitness && std::ranges::contains(learners, member.id)
-            && !mutated(Mutation::RestoredSoleCopyWins);
+        return !member.isWitness && std::ranges::contains(learners, member.id);
     };
     return set.toleratesLearners(learners.size())
         || (countElectable(set.members()) == 1 && !mutated(Mutation::SoleCopyAwaitsLearners)

@@ -91,7 +91,7 @@ void upgradedPrimaryCommitsAlone(SimCluster &cluster)
     expectCommitsDuringTheCopies(grown, layout);
 }
 
-/// J3, D18: an empty directory is absent until its base backup ends, which makes its machine a
+/// J3, D16: an empty directory is absent until its base backup ends, which makes its machine a
 /// learner. The only copy is elected again, unless it was restored.
 void soleCopyReturnsDuringAllBackups(SimCluster &cluster)
 {
@@ -107,7 +107,10 @@ void soleCopyReturnsDuringAllBackups(SimCluster &cluster)
     setPower(cluster, layout.size(), false);
     cluster.data()->upgrade(0);
     grown.nameNewDirectory();
-    forEachReplica([&](std::size_t host) { cluster.data()->setAbsent(host, true); });
+    if (cluster.random().chance(1, 2))
+        forEachReplica([&](std::size_t host) { cluster.data()->setAbsent(host, true); });
+    else
+        forEachReplica(endBackup); // An upgrade by hand creates empty databases.
     grown.blockReplicas(true);
     setPower(cluster, layout.size(), true);
     grown.expectCommits("the upgrade");
@@ -115,10 +118,10 @@ void soleCopyReturnsDuringAllBackups(SimCluster &cluster)
     if (haveBackupsEnded)
         forEachReplica(endBackup);
     grown.blockReplicas(true);
-    grown.wait(2);
+    grown.wait(20); // A restored copy then mostly has writes of this tenure.
     grown.powerOff({0});
     grown.wait(4);
-    const bool isRestored = cluster.random().chance(1, 3);
+    const bool isRestored = cluster.random().chance(1, 2);
     if (isRestored)
         cluster.data()->restore(0, true);
     grown.powerOn({0});
