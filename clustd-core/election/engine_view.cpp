@@ -40,7 +40,8 @@ NodeStatus ElectionEngine::ownStatus() const
         m_restarts.plannedRestart(), m_local.dataGeneration(),
         m_votes.promise().isStartingUp(m_clock.now()),
         !status.eligible && m_knownMaster.current() && standingRefusal(true).empty(),
-        m_replicas.isDefaultPending(), m_local.hasNoData(), m_dataJudge.isDatabaseOutdated()};
+        m_replicas.isDefaultPending(), m_local.hasNoData(),
+        m_dataJudge.isDatabaseOutdated() && m_local.service().isInNewDirectory};
     status.set = m_cluster.set();
     // Who is master speaks with each heartbeat all the same.
     status.pace = Pace{m_timing.heartbeat, m_timing.promise};

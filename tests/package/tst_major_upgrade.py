@@ -327,6 +327,7 @@ def only_a_current_primary_returns_during_the_backups(site):
     expect(primary, f"systemctl stop clustd; rm -r {data}; mv /root/copy {data}; systemctl start clustd")
     until("the primary refuses", lambda: "its data were replaced" in run(primary, "clustd status --json").stdout)
     expect(primary, "clustd status --wait 10s --for served", 7)
+    expect(primary, "clustd status", 6, "Writes that it lacks are lost")
     expect(primary, f"clustd switchover --to {primary.name} --accept-loss")
 
 
