@@ -32,6 +32,20 @@ QString failedMachine(const ClusterStatus &status)
     return master != nullptr && master->isReachable() && !master->healthy ? master->id : QString();
 }
 
+/// D4, D16: a replica that was set aside can look newer than a primary that has lost its records.
+QString soleCopyNote(const ClusterStatus &status)
+{
+    QStringList electable;
+    for (const auto &[id, role] : status.set.voters) {
+        if (role != u"witness")
+            electable << id;
+    }
+    return electable.size() == 1 && status.set.voters.size() > 1 ? ProblemFinder::tr(
+               ". Only %1 has received the latest commits, because it was allowed to commit alone")
+                                                                       .arg(electable.first())
+                                                                 : QString();
+}
+
 /// Returns the machine with the newest data among those that wait after a clean stop, or null. The
 /// others wait for that machine too, so its list is the shortest.
 const NodeRow *findNewestWaitingMachine(const ClusterStatus &status)
@@ -256,7 +270,8 @@ QString ProblemFinder::electionRemedy() const
     if (mayLackWrites && mayGiveUpData)
         return tr("if no database is still starting, choose the machine with the newest data: "
                   "run %1. Writes that it lacks are lost")
-            .arg(choice);
+                   .arg(choice)
+            + soleCopyNote(m_status);
     return tr("run 'clustd explain' on each machine to see why it does not take over");
 }
 

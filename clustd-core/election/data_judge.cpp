@@ -84,6 +84,17 @@ std::string DataJudge::firstStartRefusal() const
     const FirstCopy local{*position, m_local.service().origin};
     const std::string choice
         = "'clustd switchover --to " + m_cluster.self().value() + " --accept-loss'";
+    // D16: the replicas cannot tell what a primary has committed alone.
+    const auto isSetAside = [this](const Member &member) {
+        return member.isWitness && !m_cluster.isWitnessByFile(member.id);
+    };
+    if (m_local.isLearner() && !m_local.service().isInNewDirectory
+        && countElectable(m_cluster.set()->members()) == 1
+        && std::ranges::any_of(m_cluster.set()->members(), isSetAside)
+        && !mutated(Mutation::RestoredSoleCopyWins))
+        return "its data were replaced or its state was lost, so it may lack what it has committed "
+               "alone: "
+            + choice + " accepts that";
     std::string missing;
     std::string newer;
     if (!m_cluster.configured().complete || !m_cluster.configured().wanted)
@@ -129,15 +140,6 @@ std::string DataJudge::firstStartRefusal() const
     const std::string rivals = missing.empty() ? rivalsText() : std::string();
     if (!rivals.empty() || !newer.empty() || !missing.empty())
         return !rivals.empty() ? rivals : !newer.empty() ? newer : missing;
-    // D16: the replicas cannot tell what a primary has committed alone.
-    const auto isSetAside = [this](const Member &member) {
-        return member.isWitness && !m_cluster.isWitnessByFile(member.id);
-    };
-    if (m_local.isLearner() && !m_local.service().isInNewDirectory
-        && countElectable(m_cluster.set()->members()) == 1
-        && std::ranges::any_of(m_cluster.set()->members(), isSetAside)
-        && !mutated(Mutation::RestoredSoleCopyWins))
-        return "its data were replaced, and may lack commits: " + choice + " gives those up";
     const std::optional<Term> lost = findMissingTenure();
     if (!lost)
         return {};

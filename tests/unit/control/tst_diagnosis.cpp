@@ -391,6 +391,15 @@ private Q_SLOTS:
         QVERIFY(problem.remedy.startsWith(u"To keep those commits, name the data directory"));
     }
 
+    void theRemedyNamesAPrimaryThatHasCommittedAlone()
+    {
+        ClusterStatus status = learnersWithoutMaster();
+        QVERIFY(!diagnose(status).problems.front().remedy.contains(u"alone"));
+        status.set.voters
+            = {{u"cm-1"_s, u"witness"_s}, {u"cm-2"_s, u"voter"_s}, {u"cm-3"_s, u"witness"_s}};
+        QVERIFY(diagnose(status).problems.front().remedy.contains(u"Only cm-2 has received"));
+    }
+
     void differentMajorVersionsExplainAFailedElection()
     {
         ClusterStatus status = learnersWithoutMaster();
