@@ -123,15 +123,16 @@ class TestDiagnosis : public QObject
         }
     }
 
+    [[nodiscard]] static Problem problemOf(const ClusterStatus &status, const QString &code)
+    {
+        const std::vector<Problem> problems = diagnose(*statusFromCbor(toCbor(status))).problems;
+        const auto found = std::ranges::find(problems, code, &Problem::code);
+        return found == problems.end() ? Problem() : *found;
+    }
+
 private Q_SLOTS:
     void namesComeFromTheTextOnlyIfAnEarlierReleaseSentNoFields()
     {
-        const auto problemOf = [](const ClusterStatus &status, const QString &code) {
-            const std::vector<Problem> problems
-                = diagnose(*statusFromCbor(toCbor(status))).problems;
-            const auto found = std::ranges::find(problems, code, &Problem::code);
-            return found == problems.end() ? Problem() : *found;
-        };
         ClusterStatus status = sampleStatus();
         status.redundancyGap = u"the redundancy check files fails on cm-2"_s;
         status.alarms = {{u"check-failed"_s, u"cm-2"_s, u"old: exit 1"_s},
