@@ -174,8 +174,7 @@ bool ProblemFinder::addAwaitedFirstPass(Level level, const QString &code, const 
         return false;
     add(level, code, {node.id}, tr("the check %1 has never passed on %2").arg(check->name, node.id),
         tr("set up the service on %1. If it already runs, 'clustd driver test %2 check' there "
-           "shows why "
-           "the check fails")
+           "shows why the check fails")
             .arg(node.id, check->name));
     m_problems.back().output = check->output;
     return true;

@@ -40,10 +40,11 @@ QString soleCopyNote(const ClusterStatus &status)
         if (role != u"witness")
             electable << id;
     }
-    return electable.size() == 1 && status.set.voters.size() > 1 ? ProblemFinder::tr(
-               ". Only %1 has received the latest commits, because it was allowed to commit alone")
-                                                                       .arg(electable.first())
-                                                                 : QString();
+    if (electable.size() != 1 || status.set.voters.size() == 1)
+        return {};
+    return ProblemFinder::tr(
+        ". Only %1 has received the latest commits, because it was allowed to commit alone")
+        .arg(electable.first());
 }
 
 /// Returns the machine with the newest data among those that wait after a clean stop, or null. The

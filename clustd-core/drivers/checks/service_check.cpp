@@ -27,9 +27,8 @@ ServiceCheck readServiceCheck(const yaml::Section &driver, yaml::Reading &readin
     if (scheme == u"https") {
         driver.fault(key, u"addresses with https are not supported"_s,
             u"use a command such as: curl -fsS -o /dev/null %1 (add '--cacert FILE' for a private "
-            u"CA, and "
-            u"'--cert FILE --key FILE' for a client certificate, with files outside /root and /home)"_s
-                .arg(shellQuoted(node->text)));
+            u"CA, and '--cert FILE --key FILE' for a client certificate, with files outside /root "
+            u"and /home)"_s.arg(shellQuoted(node->text)));
         return {};
     }
     if (scheme != u"http" && scheme != u"tcp") {
