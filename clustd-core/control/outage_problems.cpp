@@ -42,9 +42,9 @@ QString soleCopyNote(const ClusterStatus &status)
     }
     if (electable.size() != 1 || status.set.voters.size() == 1)
         return {};
-    return ProblemFinder::tr(
-        ". Only %1 has received the latest commits, because it was allowed to commit alone")
-        .arg(electable.first());
+    const QString note = ProblemFinder::tr(
+        "Only %1 has received the latest commits, because it was allowed to commit alone");
+    return u". "_s + note.arg(electable.first());
 }
 
 /// Returns the machine with the newest data among those that wait after a clean stop, or null. The

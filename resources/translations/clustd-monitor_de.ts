@@ -649,6 +649,26 @@
         <source>no machine reports a database with content; check that the configuration names the right data directory</source>
         <translation>keine Maschine meldet eine Datenbank mit Inhalt; prüfen, ob die Konfiguration das richtige Datenverzeichnis nennt</translation>
     </message>
+    <message>
+        <source>the check %1 has never passed on %2</source>
+        <translation>die Prüfung %1 war auf %2 noch nie erfolgreich</translation>
+    </message>
+    <message>
+        <source>set up the service on %1. If it already runs, &apos;clustd driver test %2 check&apos; there shows why the check fails</source>
+        <translation>den Dienst auf %1 einrichten. Falls er schon läuft, zeigt dort &apos;clustd driver test %2 check&apos;, warum die Prüfung fehlschlägt</translation>
+    </message>
+    <message>
+        <source>the redundancy check %1 has never passed on %2</source>
+        <translation>die Redundanzprüfung %1 war auf %2 noch nie erfolgreich</translation>
+    </message>
+    <message>
+        <source>keep all machines running until the service on %1 is set up</source>
+        <translation>alle Maschinen laufen lassen, bis der Dienst auf %1 eingerichtet ist</translation>
+    </message>
+    <message>
+        <source>Only %1 has received the latest commits, because it was allowed to commit alone</source>
+        <translation>Nur %1 hat die letzten Commits erhalten, weil diese Maschine allein committen durfte</translation>
+    </message>
 </context>
 <context>
     <name>clustd::monitor::ActionDialog</name>

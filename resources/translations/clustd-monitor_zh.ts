@@ -649,6 +649,26 @@
         <source>no machine reports a database with content; check that the configuration names the right data directory</source>
         <translation>没有机器报告含有内容的数据库；请检查配置是否指定了正确的数据目录</translation>
     </message>
+    <message>
+        <source>the check %1 has never passed on %2</source>
+        <translation>检查 %1 在 %2 上从未通过</translation>
+    </message>
+    <message>
+        <source>set up the service on %1. If it already runs, &apos;clustd driver test %2 check&apos; there shows why the check fails</source>
+        <translation>请在 %1 上设置该服务。如果服务已在运行，在该机器上执行 &apos;clustd driver test %2 check&apos; 可查看检查失败的原因</translation>
+    </message>
+    <message>
+        <source>the redundancy check %1 has never passed on %2</source>
+        <translation>冗余检查 %1 在 %2 上从未通过</translation>
+    </message>
+    <message>
+        <source>keep all machines running until the service on %1 is set up</source>
+        <translation>在 %1 上的服务设置完成之前，请保持所有机器运行</translation>
+    </message>
+    <message>
+        <source>Only %1 has received the latest commits, because it was allowed to commit alone</source>
+        <translation>只有 %1 收到了最新的提交，因为它被允许单独提交</translation>
+    </message>
 </context>
 <context>
     <name>clustd::monitor::ActionDialog</name>
