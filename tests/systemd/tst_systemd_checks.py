@@ -28,7 +28,7 @@ def set_up(lab):
     expect(first, f"{INIT} {shlex.quote(CHECK)} --if-needed")
     expect(first, f"{INIT} true --if-needed", 1, "no driver runs the check")
     expect(first, f"{INIT} {shlex.quote(CHECK)} --redundancy --if-needed", 1, "with 'redundancy: true'")
-    expect(first, f"{INIT.removesuffix('--check')} --redundancy", 2, "needs a check")
+    expect(second, f"{INIT.removesuffix('--check')} --redundancy", 2, "needs a check")
     expect(second, invite(first))
     expect(witness, f"{invite(first)} --witness")
     first.write(CONFIG, first.read(CONFIG) + COPIES)
