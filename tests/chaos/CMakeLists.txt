@@ -10,7 +10,7 @@ if(CLUSTD_SANITIZER)
 endif()
 add_test(NAME chaos COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/chaos --program ${system_test_program} --service $<TARGET_FILE:stamp_service>
     ${chaos_options})
-set_tests_properties(chaos PROPERTIES LABELS chaos TIMEOUT 300 PROCESSORS 7 COST 2000 SKIP_RETURN_CODE 77) # First, beside the simulator and little else
+set_tests_properties(chaos PROPERTIES LABELS "chaos;checklist" TIMEOUT 300 PROCESSORS 7 COST 2000 SKIP_RETURN_CODE 77) # First, beside the simulator and little else
 
 add_test(NAME tst_slow_link_alarm COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tst_slow_link_alarm.py --program ${system_test_program} --service $<TARGET_FILE:stamp_service>)
 set_tests_properties(tst_slow_link_alarm PROPERTIES LABELS chaos TIMEOUT 300 SKIP_RETURN_CODE 77)

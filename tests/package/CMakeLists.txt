@@ -13,5 +13,5 @@ add_test(NAME tst_packaged_monitor COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tst_packa
 add_test(NAME tst_tutorials_debian13 COMMAND ${CMAKE_SOURCE_DIR}/.dev/on-release trixie run ${system_test_program}
     tests/manual/tst_tutorials.py --program ${system_test_program})
 set_tests_properties(tst_package tst_ansible tst_tutorials_debian13 PROPERTIES TIMEOUT 1500 SKIP_RETURN_CODE 77 PROCESSORS 2 COST 800)
-set_tests_properties(tst_tutorials_debian13 PROPERTIES LABELS checklist)
+set_tests_properties(tst_ansible tst_tutorials_debian13 PROPERTIES LABELS checklist)
 set_tests_properties(tst_packaged_monitor PROPERTIES TIMEOUT 300)
