@@ -115,6 +115,7 @@ class Site:
         writes, watches, failures = [], [], []
         for _ in range(OPTIONS.repeat):
             self.await_rest()
+            expect(self.worker, "systemctl restart kube-proxy")  # Its back-off would grow with each fault of a series.
             with Clients(self.worker, self.port) as clients:
                 clients.await_steady(5)
                 host = until("one machine has the address", self.holder)
