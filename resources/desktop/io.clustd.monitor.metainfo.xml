@@ -23,7 +23,7 @@
   </categories>
   <content_rating type="oars-1.1"/>
   <releases>
-    <release version="0.11.0" type="development" date="2027-01-04"/>
+    <release version="0.11.0" date="2027-01-09"/>
     <release version="0.10.0" date="2027-01-03"/>
   </releases>
 </component>
