@@ -26,8 +26,8 @@ namespace clustd::drivers {
 /// the replicas. The server then starts as a replica. Fencing kills the server, so its next start
 /// is a crash recovery.
 ///
-/// A start as a replica empties unlogged tables. To preserve them, a former primary starts as a
-/// primary in two cases: within the same tenure, and after a clean stop of the whole cluster.
+/// A start as a replica empties unlogged tables, so decideStartStep() restarts a former primary as
+/// a primary where it can.
 class PostgresqlDriver final : public ExecDriver, public DatabaseServer, private ServerControl
 {
     Q_OBJECT
