@@ -13,4 +13,5 @@ if(NOT CLUSTD_SANITIZER)
     add_test(NAME chaos_commands_asynchronous
         COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/chaos --program ${system_test_program} --seed 7 --theme "lagging replica" --minutes 0)
     set_tests_properties(chaos_commands chaos_commands_status chaos_commands_asynchronous PROPERTIES LABELS chaos TIMEOUT 900 PROCESSORS 2 COST 1500 SKIP_RETURN_CODE 77)
+    set_property(TEST chaos_commands APPEND PROPERTY LABELS checklist)
 endif()

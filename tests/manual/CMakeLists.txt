@@ -20,6 +20,6 @@ if(Python3_FOUND)
             ENVIRONMENT CLUSTD_BUILD_DIR=${CMAKE_BINARY_DIR})
         add_test(NAME tst_tutorials COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/tst_tutorials.py
             --program ${system_test_program} --service $<TARGET_FILE:stamp_service>)
-        set_tests_properties(tst_tutorials PROPERTIES LABELS integration TIMEOUT 600 SKIP_RETURN_CODE 77 COST 500)
+        set_tests_properties(tst_tutorials PROPERTIES LABELS "integration;checklist" TIMEOUT 600 SKIP_RETURN_CODE 77 COST 500)
     endif()
 endif()

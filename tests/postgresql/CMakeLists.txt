@@ -1,9 +1,14 @@
 # Real servers, replicas and faults, each machine in a network namespace. Needs root and PostgreSQL.
+# CI runs these classes, which guard the commits under the default settings. The release checklist runs all.
+set(ci_classes TestSynchronous TestSynchronousWithWitness TestMissingCommits TestNewDirectories TestCrashes TestSiteShutdown TestPostgresqlMoves TestPgbouncer)
 function(clustd_postgresql_test program) # CLASS...; they mostly wait, so each runs beside the others.
     foreach(class ${ARGN})
         set(name ${program}_${class})
         add_test(NAME ${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/${program}.py ${system_test_program} ${class})
         set_tests_properties(${name} PROPERTIES LABELS integration TIMEOUT 600 PROCESSORS 2 SKIP_RETURN_CODE 77 COST 700) # The longest go first
+        if(NOT class IN_LIST ci_classes)
+            set_property(TEST ${name} APPEND PROPERTY LABELS checklist)
+        endif()
     endforeach()
 endfunction()
 
@@ -13,7 +18,6 @@ clustd_postgresql_test(tst_postgresql_commits TestMissingCommits)
 clustd_postgresql_test(tst_postgresql_directories TestNewDirectories)
 clustd_postgresql_test(tst_postgresql_crashes TestCrashes)
 clustd_postgresql_test(tst_postgresql TestAsynchronous TestWitness TestSynchronous TestSynchronousWithWitness)
-set_property(TEST tst_postgresql_TestAsynchronous APPEND PROPERTY LABELS checklist)
 clustd_postgresql_test(tst_postgresql_volumes TestLateVolumes TestRestores)
 clustd_postgresql_test(tst_postgresql_lag TestFailingMaster TestFirewall TestLagLimit TestMaintenance TestSiteShutdown TestStoppedReplica)
 clustd_postgresql_test(tst_postgresql_layouts TestThreeVotersAndWitness TestStandbyBesideWitness TestDelayedReplica)

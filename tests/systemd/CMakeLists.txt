@@ -38,7 +38,8 @@ if(Python3_FOUND AND NOT CLUSTD_SANITIZER)
     # These tests start early. Later, ctest would find room for them only after all other tests had ended.
     set_tests_properties(tst_systemd_container tst_systemd_suspension PROPERTIES PROCESSORS 5 COST 1900)
     # This story is CPU-bound, so its total time depends on the host. Each wait in it has its own deadline.
-    set_tests_properties(tst_systemd_container PROPERTIES LABELS "integration;checklist" TIMEOUT 1200 SKIP_RETURN_CODE 77)
+    set_tests_properties(tst_systemd_container PROPERTIES LABELS integration TIMEOUT 1200 SKIP_RETURN_CODE 77)
+    set_property(TEST tst_systemd_container tst_systemd_gate tst_systemd_growing tst_systemd_suspension APPEND PROPERTY LABELS checklist)
 endif()
 if(Python3_FOUND)
     add_test(NAME tst_package_scripts COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/tst_package_scripts.py)
