@@ -26,7 +26,7 @@ from rig import ROOT, checks, debian, hosts, steps
 from rig.checks import check
 from rig.debian_host import RebootingHost
 from rig.shell import await_master, expect, invite, run, status, until
-from update_clients import DatabaseClient, StreamClient, WebClient, connected
+from update_clients import DatabaseClient, StreamClient, WebClient, connected, create_database, expect_all_commits
 
 SCRIPT = "/usr/share/clustd/rolling-update"
 PACKAGES = ["curl", "nginx", "openssh-server", "postgresql", "procps", "python3-minimal", "sudo", "systemd-sysv"]
@@ -73,7 +73,6 @@ SERVE_REQUESTS = "sed -i 's/return 500; //g' /etc/nginx/sites-available/default"
 REPLACE_POSTGRESQL = "cd /usr/lib/postgresql/*/bin; cp postgres new; mv new postgres"
 VERIFY = f"--verify 'curl -fsS -m 2 http://{VIP}/'"
 DATABASE_VIP = f"{hosts.NETWORK}.101"
-PSQL = "runuser -u postgres -- psql -XAtqc"
 web_clients = functools.partial(connected, [WebClient, StreamClient], VIP)
 
 
@@ -277,24 +276,6 @@ def without_a_preflight_the_service_returns(site):
     check("the service has not returned", site.roles()[0] is master)
     site.expect_maintenance([])
     site.update(REPAIR_NGINX, [master, follower], "--no-reboot")
-
-
-def create_database(machines):
-    """Returns the name of the PostgreSQL cluster. The first machine has the table."""
-    first = machines[0]
-    version = expect(first, "ls /usr/lib/postgresql")
-    for host in machines:
-        expect(host, f"pg_createcluster --start {version} main")
-    expect(first, f"echo 'host all app {hosts.NETWORK}.0/24 trust' >>/etc/postgresql/{version}/main/pg_hba.conf")
-    expect(first, f"{PSQL} 'CREATE USER app; CREATE TABLE rows (number int); GRANT ALL ON rows TO app'")
-    return f"{version}/main"
-
-
-def expect_all_commits(primary):
-    committed = set(DatabaseClient.committed)
-    lost = committed - set(map(int, expect(primary, f"{PSQL} 'TABLE rows'").split()))
-    print(f"  {len(lost)} of {len(committed)} commits were lost")
-    check(f"these commits were lost: {lost}", not lost)
 
 
 def two_hosts_and_a_witness_run_postgresql(site):

@@ -7,9 +7,12 @@ import struct
 import threading
 import time
 
+from rig import hosts
 from rig.checks import check, until
+from rig.shell import expect
 
 INTERVAL = 0.05
+PSQL = "runuser -u postgres -- psql -XAtqc"
 
 
 class Client(threading.Thread):
@@ -81,6 +84,24 @@ class DatabaseClient(Client):
             send(b"Q", b"INSERT INTO rows VALUES (%d)\0" % number)
             self.committed.append(number)
             yield
+
+
+def create_database(machines):
+    """Returns the name of the PostgreSQL cluster. The first machine has the table of DatabaseClient."""
+    first = machines[0]
+    version = expect(first, "ls /usr/lib/postgresql")
+    for host in machines:
+        expect(host, f"pg_createcluster --start {version} main")
+    expect(first, f"echo 'host all app {hosts.NETWORK}.0/24 trust' >>/etc/postgresql/{version}/main/pg_hba.conf")
+    expect(first, f"{PSQL} 'CREATE USER app; CREATE TABLE rows (number int); GRANT ALL ON rows TO app'")
+    return f"{version}/main"
+
+
+def expect_all_commits(primary):
+    committed = set(DatabaseClient.committed)
+    lost = committed - set(map(int, expect(primary, f"{PSQL} 'TABLE rows'").split()))
+    print(f"  {len(lost)} of {len(committed)} commits were lost")
+    check(f"these commits were lost: {lost}", not lost)
 
 
 @contextlib.contextmanager
