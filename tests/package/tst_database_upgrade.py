@@ -110,7 +110,7 @@ def the_earlier_release_serves(site):
 
 @steps.required
 def replication_is_made_synchronous(site):
-    expect(site.machines[0], f"sed -i -E '/^ *synchronous:/d; s/^( *)cluster: \"?[0-9]+\\/main.*/&\\n\\1synchronous: true/' {hosts.CONFIG}; clustd apply")
+    expect(site.machines[0], f"sed -i -e '/^ *synchronous:/d' -e '/type: postgresql/a\\    synchronous: true' {hosts.CONFIG}; clustd apply")
     until("replication is synchronous", lambda: status(site.primary()).get("synchronous"))
 
 
@@ -131,7 +131,7 @@ def the_services_move_between_the_releases(site):
                 site.switch_over(target, clustd)
 
 
-def each_release_takes_over_from_the_other(site):
+def a_primary_of_each_release_loses_power(site):
     for _ in range(2):
         site.cut_power_of_primary()
     for clustd in site.commands:
@@ -155,7 +155,7 @@ def the_upgraded_cluster_is_maintained_and_fails_over(site):
 
 
 STORY = [the_earlier_release_serves, replication_is_made_synchronous, the_followers_are_upgraded, the_services_move_between_the_releases,
-         each_release_takes_over_from_the_other, the_master_is_upgraded, the_upgraded_cluster_is_maintained_and_fails_over]
+         a_primary_of_each_release_loses_power, the_master_is_upgraded, the_upgraded_cluster_is_maintained_and_fails_over]
 
 
 def main():
