@@ -134,7 +134,7 @@ void ThirdPartySlotMonitor::mirrorSlotsAndUpdateAlarms(
         texts += control::AlarmMessage{
             u"the former primary had the replication slot %1, and %2 does not"_s.arg(
                 missing.join(u", "_s), master),
-            u"create it there; the slot's client has lost its position in the WAL"_s};
+            u"create it on %1; the slot's client has lost its position in the WAL"_s.arg(master)};
     reportAlarm(u"slot-lost"_s, control::AlarmMessage::join(texts));
     if (!sql.isEmpty())
         m_localSession.runQuery(sql, 5s, [](const auto &) {});

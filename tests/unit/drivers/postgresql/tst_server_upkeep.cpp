@@ -89,6 +89,27 @@ private Q_SLOTS:
         QTRY_COMPARE(alarms.value(u"slot-lost"_s), QString());
     }
 
+    /// Each machine raises this alarm, and a remedy without a place is shown for that machine.
+    void theRemedyForAMissingSlotNamesTheNewPrimary()
+    {
+        const QTemporaryDir directory;
+        PsqlSession local;
+        PsqlSession primary;
+        ThirdPartySlotMonitor watch(local, {u"c"_s, u"cm-1"_s, directory.path()}, u"db"_s, nullptr);
+        QString remedy;
+        connect(&watch, &ThirdPartySlotMonitor::alarmed, this,
+            [&remedy](const QString &, const clustd::control::AlarmMessage &what) {
+                remedy += what.remedy;
+            });
+        local.setPsqlCommand(psqlWithSlot({}));
+        primary.setPsqlCommand(psqlWithSlot(u"other|logical|0/3A|reserved"_s));
+
+        watch.recordLocalPrimarySlots({u"debezium"_s});
+        watch.syncFromPrimary(u"cm-2"_s, primary);
+
+        QTRY_VERIFY(remedy.startsWith(u"create it on cm-2;"));
+    }
+
     /// Debian's own value names a directory in /run, which is missing after a reboot.
     void oldDebianClustersKeepStatisticsInTheDataDirectory_data()
     {
