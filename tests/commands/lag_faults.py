@@ -117,7 +117,9 @@ class LagFaults:
     def _bare_majority(self, rng, master, status, prefers_impaired):
         voters = status["set"]["voters"]
         others = [host for host in self._cluster.members() if host is not master and host.name in voters]
-        others.sort(key=lambda host: (host.is_impaired != prefers_impaired, rng.random()))
+        # Among five voters, a synchronous commit needs three with data (D3).
+        needs_data = status.get("synchronous", False) and len(voters) == 5
+        others.sort(key=lambda host: (needs_data and self._cluster.is_witness(host), host.is_impaired != prefers_impaired, rng.random()))
         return [master, *others[:len(voters) // 2]]
 
     def _expect_service(self, hosts):
