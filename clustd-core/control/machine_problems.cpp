@@ -266,11 +266,17 @@ void ProblemFinder::addLostRedundancy()
         return node.state == u"follower" && obstacleOf(node).isEmpty() && !hasStoppedReplica(node);
     });
     if (m_status.needsCopies) {
-        add(Level::Warning, u"replica-missing"_s, machinesWhere([this](const NodeRow &node) {
+        const QStringList replicas = machinesWhere([this](const NodeRow &node) {
             return node.id != m_status.master && node.role != u"witness"
                 && (node.dataRole.isEmpty() || node.learner
                     || findBy(m_status.alarms, &AlarmRow::node, node.id));
-        }),
+        });
+        if (replicas.isEmpty()
+            && std::ranges::count(m_status.nodes, u"witness"_s, &NodeRow::role) > 1)
+            return add(Level::Warning, u"replica-missing"_s, {},
+                tr("commits would wait if a machine with data failed"),
+                tr("remove a witness with 'clustd leave', so that a commit needs fewer copies"));
+        add(Level::Warning, u"replica-missing"_s, replicas,
             tr("commits would wait for a missing replica"),
             tr("wait for the replica to catch up, or repair it as its alarm says"));
     } else if (!starting.isEmpty()) {

@@ -306,6 +306,14 @@
         <translation>alle Maschinen laufen lassen, bis die Prüfung gelingt; schlägt sie weiter fehl, die Ursache beheben</translation>
     </message>
     <message>
+        <source>commits would wait if a machine with data failed</source>
+        <translation>Commits würden warten, wenn eine Maschine mit Daten ausfiele</translation>
+    </message>
+    <message>
+        <source>remove a witness with &apos;clustd leave&apos;, so that a commit needs fewer copies</source>
+        <translation>einen Zeugen mit &apos;clustd leave&apos; entfernen, damit ein Commit weniger Kopien braucht</translation>
+    </message>
+    <message>
         <source>commits would wait for a missing replica</source>
         <translation>Commits würden auf ein fehlendes Replikat warten</translation>
     </message>

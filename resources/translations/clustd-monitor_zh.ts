@@ -306,6 +306,14 @@
         <translation>检查通过前请保持所有机器运行；若持续失败，请修复被检查的对象</translation>
     </message>
     <message>
+        <source>commits would wait if a machine with data failed</source>
+        <translation>若一台存有数据的机器故障，提交将会等待</translation>
+    </message>
+    <message>
+        <source>remove a witness with &apos;clustd leave&apos;, so that a commit needs fewer copies</source>
+        <translation>用 &apos;clustd leave&apos; 移除一个见证节点，使提交所需的副本更少</translation>
+    </message>
+    <message>
         <source>commits would wait for a missing replica</source>
         <translation>提交将等待缺失的副本</translation>
     </message>

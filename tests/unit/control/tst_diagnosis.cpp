@@ -365,6 +365,28 @@ private Q_SLOTS:
         QCOMPARE(diagnose(status).problems.front().cause, u"commits have only one copy, on cm-1"_s);
     }
 
+    void aSecondWitnessIsBlamedOnlyIfNoReplicaIsMissing()
+    {
+        ClusterStatus status = sampleStatus();
+        status.canLose = 0;
+        status.needsCopies = true;
+        for (NodeRow &node : status.nodes)
+            node.dataRole = node.id == status.master ? u"primary"_s : u"replica"_s;
+        const auto blamesAWitness
+            = [&status] { return diagnose(status).problems.at(0).remedy.contains(u"witness"); };
+        for (const QString &id : {u"cm-4"_s, u"cm-5"_s}) {
+            QVERIFY(!blamesAWitness());
+            NodeRow witness = status.nodes.back();
+            witness.id = id;
+            witness.role = u"witness"_s;
+            witness.dataRole.clear();
+            status.nodes.push_back(witness);
+        }
+        QVERIFY(blamesAWitness());
+        status.nodes[1].dataRole.clear();
+        QVERIFY(!blamesAWitness());
+    }
+
     void consentIsOfferedOnlyForTheNewestDatabase()
     {
         ClusterStatus status = learnersWithoutMaster();
