@@ -13,6 +13,7 @@ from .engine import VIP, WRITE_TIMEOUT, Engine, commands_under, on_each
 from .shell import expect, run, status, until
 
 INSTALL_APP = "printf '[Service]\\nExecStart=python3 -S /programs/upload_server.py\\n' >/etc/systemd/system/app.service\n"
+DESCRIBE_HEALING = "tail -n 10 /var/log/glusterfs/glustershd.log; timeout 60 gluster volume heal files info | head -n 30"
 
 
 def content_of(number):
@@ -85,7 +86,7 @@ class GlusterFs(Engine):
         except Timeout:
             while not is_redundant():
                 backlog = self._count_missing_copies()
-                print(f"{backlog} copies are still missing", flush=True)
+                print(f"{backlog} copies are still missing\n{run(self.master(), DESCRIBE_HEALING).stdout}", flush=True)
                 until("the status says 'can lose 1', or the backlog shrinks", lambda: is_redundant() or self._count_missing_copies() < backlog, interval=5)
 
     def _count_missing_copies(self) -> int:
