@@ -254,12 +254,12 @@ class TestReleaseSteps(unittest.TestCase):
                 self.assertEqual(file in inputs[name], name in expired.split(), f"{file}, {name}")
 
     def test_each_step_waits_for_the_builds_that_it_uses(self):
-        script = """step() { echo "$1|$3|" ${4:-}; }; for word in waiting heavy idle full; do eval "$word"'() { "$@"; }'; done; . .dev/release-steps"""
+        script = """step() { echo "$1\t$3\t" ${4:-}; }; for word in waiting heavy idle full; do eval "$word"'() { "$@"; }'; done; . .dev/release-steps"""
         builds = {"candidate/bookworm": "packages-bookworm", "candidate/trixie": "packages-trixie", "candidate/arm64": "packages-arm64",
                   "candidate/files": "candidate", "build/dev/tests": "helpers", "build/previous/": "earlier-packages", "--earlier": "earlier-packages"}
         awaited = {}
         for line in subprocess.check_output(["bash", "-ec", script], cwd=TOP, text=True).splitlines():
-            name, command, prerequisites = line.split("|")
+            name, command, prerequisites = line.split("\t")
             self.assertLessEqual(set(prerequisites.split()), set(awaited), f"{name} precedes a prerequisite")
             awaited[name] = set(prerequisites.split()).union(*(awaited[other] for other in prerequisites.split()))
             self.assertLessEqual({build for text, build in builds.items() if text in command}, awaited[name], name)
