@@ -54,7 +54,7 @@ add_test(NAME sim_hosts COMMAND chrt --idle 0 $<TARGET_FILE:clustd-sim> --hosts 
 set_tests_properties(sim_hosts PROPERTIES LABELS sim TIMEOUT 1200 RESOURCE_LOCK idle COST 900)
 # Seeds that once broke a promise.
 foreach(seed 11359 18169 19069 456692594 2000001022 3000002676 3000013425 3000014017 3449404801
-        3892105660 4200219634 5892106345)
+        3892105660 4200219634 4698143576 5892106345)
     add_test(NAME sim_seed_${seed} COMMAND clustd-sim --seed ${seed})
     set_tests_properties(sim_seed_${seed} PROPERTIES LABELS sim TIMEOUT 300)
 endforeach()

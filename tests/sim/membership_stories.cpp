@@ -200,7 +200,9 @@ void switchOverDuringRestarts(GrownCluster &grown, std::size_t size)
     grown.wait(4);
     for (std::size_t host = 1; host < size; ++host)
         grown[host].planRestart();
-    cluster.runFor(cluster.plan().timing.heartbeat); // The master learns of the restarts.
+    // An older status may arrive after the one that announces the restart, so the master is sure to
+    // know of the restart only when the replica has repeated its status.
+    cluster.runFor(2 * cluster.plan().timing.heartbeat + cluster.plan().timing.rtt);
     grown[0].handOver(successor.id(), election::HandOverReason::Switchover);
     const bool hasStopped
         = cluster.runUntil([&] { return cluster.master() != 0U; }, election::kSuccessorTimeout / 2);
