@@ -51,6 +51,7 @@ class State:
     size: int = 3
     unready: str | None = None  # The machine whose driver "web" is not ready.
     is_steady: bool = True  # Otherwise the master keeps changing.
+    is_planned: bool = False  # A maintenance explains the state, so a daemon holds back the alerts until it is overdue.
     is_complete: Callable = lambda status: True  # Whether a status shows the fault on every machine that has it.
 
     @property
@@ -73,7 +74,7 @@ STATES = {
     "one-in-maintenance": State([maintain("cm-3")], "OK"),
     "paused": State([pause], "PAUSED", "paused", "paused", "clustd resume"),
     "paused-master-lost": State([pause, reach("PAUSED"), lose(0)], "NO MASTER", "paused-without-master", "paused", "clustd resume"),
-    "followers-in-maintenance": State(NO_FOLLOWERS, "DEGRADED", "no-successor", "cm-3 is in maintenance", "maintenance off"),
+    "followers-in-maintenance": State(NO_FOLLOWERS, "DEGRADED", "no-successor", "cm-3 is in maintenance", "maintenance off", is_planned=True),
     "maintenance-master-lost": State([*NO_FOLLOWERS, lose(0)], "NO MASTER", "no-candidate", "cm-1 is unreachable", "maintenance off"),
     "replicas-lag": State([outrun_replicas], "DEGRADED", "no-successor", "max_lag", "catch up", "postgresql"),
     "lag-primary-lost": State([outrun_replicas, lose(0)], "NO MASTER", "no-candidate", "max_lag", "--accept-loss", "postgresql"),

@@ -80,16 +80,16 @@ class Judge:
         return header["verdict"] in self.verdicts and all(comparable(text) in comparable(header["problem"]) for text in (self.cause, self.remedy))
 
 
-def check_alerts(state, before, after):
+def check_alerts(expected_severity, before, after):
     alerts = prometheus.alerts([before] * 2 + [after] * 8)
     severity = max((["info", "warning", "critical"].index(one["severity"]) for one in alerts), default=0)
-    check(f"the alerts: {alerts}", severity == state.severity and all(one["alertname"] != "ClustdTwoMasters" for one in alerts))
+    check(f"the alerts: {alerts}", severity == expected_severity and all(one["alertname"] != "ClustdTwoMasters" for one in alerts))
 
 
 def check_recording(name, options):
     state = STATES[name]
     views = json.loads(run(options.views, RECORDED / f"{name if state.verdict else 'healthy'}.json"))
-    check_alerts(state, [views["metrics"]], [views["metrics"] if state.verdict else None])
+    check_alerts(state.severity, [views["metrics"]], [views["metrics"] if state.verdict else None])
     if state.verdict:
         judge = Judge(state, views["status"])
         judge.text(views["text"])
@@ -196,6 +196,7 @@ def check_live(name, options):
         save_screenshot = cluster.open_monitor() if pictures else None
         header = watch_header(cluster, options.views)
         before = [cluster.get(one, "metrics") for one in cluster.machines]
+        severity = 0 if state.is_planned else state.severity
         for step in state.steps:
             step(cluster)
         if state.verdict:
@@ -210,10 +211,10 @@ def check_live(name, options):
             check_doctor(cluster.connected[0], judge)
             await_view("the monitor", header, judge.is_header)
             # Prometheus may reach the unplugged machines over another network.
-            check_alerts(state, before, [cluster.get(one, "metrics") for one in cluster.machines])
+            check_alerts(severity, before, [cluster.get(one, "metrics") for one in cluster.machines])
         else:
             check_silence(cluster, header)
-        check_alerts(state, before, [cluster.get(one, "metrics") if one in cluster.connected else None for one in cluster.machines])
+        check_alerts(severity, before, [cluster.get(one, "metrics") if one in cluster.connected else None for one in cluster.machines])
         if save_screenshot:
             os.makedirs(pictures, exist_ok=True)
             save_screenshot(f"{pictures}/{name}.png")
