@@ -271,11 +271,13 @@ void ProblemFinder::addLostRedundancy()
                 && (node.dataRole.isEmpty() || node.learner
                     || findBy(m_status.alarms, &AlarmRow::node, node.id));
         });
-        if (replicas.isEmpty()
-            && std::ranges::count(m_status.nodes, u"witness"_s, &NodeRow::role) > 1)
+        const QStringList witnesses
+            = machinesWhere([](const NodeRow &node) { return node.role == u"witness"; });
+        if (replicas.isEmpty() && witnesses.size() > 1)
             return add(Level::Warning, u"replica-missing"_s, {},
                 tr("commits would wait if a machine with data failed"),
-                tr("remove a witness with 'clustd leave', so that a commit needs fewer copies"));
+                tr("on the witness %1, run 'clustd leave', so that a commit needs fewer copies")
+                    .arg(witnesses.constLast()));
         add(Level::Warning, u"replica-missing"_s, replicas,
             tr("commits would wait for a missing replica"),
             tr("wait for the replica to catch up, or repair it as its alarm says"));

@@ -310,8 +310,8 @@
         <translation>Commits würden warten, wenn eine Maschine mit Daten ausfiele</translation>
     </message>
     <message>
-        <source>remove a witness with &apos;clustd leave&apos;, so that a commit needs fewer copies</source>
-        <translation>einen Zeugen mit &apos;clustd leave&apos; entfernen, damit ein Commit weniger Kopien braucht</translation>
+        <source>on the witness %1, run &apos;clustd leave&apos;, so that a commit needs fewer copies</source>
+        <translation>auf dem Zeugen %1 &apos;clustd leave&apos; ausführen, damit ein Commit weniger Kopien braucht</translation>
     </message>
     <message>
         <source>commits would wait for a missing replica</source>

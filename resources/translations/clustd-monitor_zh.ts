@@ -310,8 +310,8 @@
         <translation>若一台存有数据的机器故障，提交将会等待</translation>
     </message>
     <message>
-        <source>remove a witness with &apos;clustd leave&apos;, so that a commit needs fewer copies</source>
-        <translation>用 &apos;clustd leave&apos; 移除一个见证节点，使提交所需的副本更少</translation>
+        <source>on the witness %1, run &apos;clustd leave&apos;, so that a commit needs fewer copies</source>
+        <translation>在见证节点 %1 上运行 &apos;clustd leave&apos;，使提交所需的副本更少</translation>
     </message>
     <message>
         <source>commits would wait for a missing replica</source>

@@ -382,7 +382,7 @@ private Q_SLOTS:
             witness.dataRole.clear();
             status.nodes.push_back(witness);
         }
-        QVERIFY(blamesAWitness());
+        QVERIFY(diagnose(status).problems.at(0).remedy.startsWith(u"On the witness cm-5, run"));
         status.nodes[1].dataRole.clear();
         QVERIFY(!blamesAWitness());
     }
