@@ -232,7 +232,7 @@ QString outlook(const config::Config &config, bool hasMaster)
             || (now.master
                 && (!isThird || isAnyAway
                     || (now.canLoseIfRepaired.value_or(now.canLose) > 0
-                        && !hasAlarm(now, u"single-voter"_s))));
+                        && !isWitnessVotePending(now) && !hasAlarm(now, u"single-voter"_s))));
     };
     // Without a master, only the replacement of a single voter has something to wait for.
     static_cast<void>(waitUnlessInterrupted(isSettled, hasMaster ? 15s : isThird ? 0s : 5s));
@@ -251,8 +251,11 @@ QString outlook(const config::Config &config, bool hasMaster)
     });
     if (isThird && isAnySlow && !slowLinkWarning(config).isEmpty())
         return u"A slow link may prevent a failover until you raise failover_within; see 'clustd%1 status'."_s;
-    if (now.canLose > 0 && !hasAlarm(now, u"replica-not-whole"_s))
+    if (now.canLose > 0 && !isWitnessVotePending(now) && !hasAlarm(now, u"replica-not-whole"_s))
         return u"Automatic failover is available now. Test it: clustd%1 drill"_s;
+    if (now.canLose == 0 && now.needsCopies
+        && std::ranges::count(now.nodes, u"witness"_s, &control::NodeRow::role) > 1)
+        return u"Commits would wait if a machine with data failed; 'clustd%1 status' says what to do."_s;
     if (!isThird)
         return u"Automatic failover is not available yet. Add a third machine. 'clustd%1 "
                u"status' shows the cluster."_s;
