@@ -168,12 +168,17 @@ void ThirdPartySlotMonitor::reportUnusedSlots(
     for (const queries::ReplicationSlot &slot : rows) {
         const QString &name = slot.name;
         // Do not report a replica's copies of the primary's physical slots. They are expected to
-        // have no reader until a failover.
-        if (isLocalPrimary || !m_primarySlotNames.contains(name) || !slot.isPhysical)
-            texts += control::AlarmMessage{
-                u"no client reads the replication slot %1, which retains WAL here"_s.arg(name),
-                u"start its client, or SELECT pg_drop_replication_slot('%1') on this machine"_s.arg(
-                    name)};
+        // have no reader until a failover. An invalidated slot retains no WAL.
+        const bool isMirror
+            = !isLocalPrimary && slot.isPhysical && m_primarySlotNames.contains(name);
+        if (isMirror || slot.hasLostWal)
+            continue;
+        texts += control::AlarmMessage{
+            u"no client reads the replication slot %1, which retains WAL here"_s.arg(name),
+            u"%1 SELECT pg_drop_replication_slot('%2') on this machine"_s.arg(isLocalPrimary
+                    ? u"start its client, or"_s
+                    : u"unless a client reads from this replica,"_s,
+                name)};
     }
     reportAlarm(u"slot-unused"_s, control::AlarmMessage::join(texts));
 }

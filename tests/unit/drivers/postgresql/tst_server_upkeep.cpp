@@ -17,19 +17,20 @@ class TestServerUpkeep : public QObject
 {
     Q_OBJECT
 
-    /// Stands in for psql, and answers the query for all foreign slots with @p row.
-    static ChildSpec psqlWithSlot(const QString &row)
+    /// Stands in for psql, and answers the query for all foreign slots with @p row, and that for
+    /// the unused ones with the rows @p unused.
+    static ChildSpec psqlWithSlot(const QString &row, const QStringList &unused = {})
     {
         const QString script = uR"(
             while read -r word rest; do
                 case "$word $rest" in
                 '\echo '*) echo "$rest" ;;
-                *kept*) ;;
+                *kept*) for slot; do echo "$slot"; done ;;
                 *wal_status*) echo "$0" ;;
                 esac
             done)"_s;
         ChildSpec spec;
-        spec.argv = {u"/bin/sh"_s, u"-c"_s, script, row};
+        spec.argv = QStringList{u"/bin/sh"_s, u"-c"_s, script, row} + unused;
         return spec;
     }
 
@@ -108,6 +109,28 @@ private Q_SLOTS:
         watch.syncFromPrimary(u"cm-2"_s, primary);
 
         QTRY_VERIFY(remedy.startsWith(u"create it on cm-2;"));
+    }
+
+    /// The slot's client follows the primary, so starting it would not free the WAL on a replica.
+    void aReplicaIsToldToDropTheSlotsThatStillRetainWal()
+    {
+        const QTemporaryDir directory;
+        PsqlSession local;
+        PsqlSession primary;
+        ThirdPartySlotMonitor watch(local, {u"c"_s, u"cm-1"_s, directory.path()}, u"db"_s, nullptr);
+        QString text;
+        connect(&watch, &ThirdPartySlotMonitor::alarmed, this,
+            [&text](const QString &, const clustd::control::AlarmMessage &what) {
+                text += what.text();
+            });
+        const QString slot = u"debezium|logical|0/3A|reserved"_s;
+        local.setPsqlCommand(psqlWithSlot({}, {slot, u"invalidated|logical||lost"_s}));
+        primary.setPsqlCommand(psqlWithSlot(slot));
+
+        watch.syncFromPrimary(u"cm-2"_s, primary);
+
+        QTRY_VERIFY(text.contains(u"this replica, SELECT pg_drop_replication_slot('debezium')"));
+        QVERIFY(!text.contains(u"invalidated"));
     }
 
     /// Debian's own value names a directory in /run, which is missing after a reboot.
