@@ -188,9 +188,11 @@ def takes_drivers_and_settings(cluster):
     site.variables["clustd_drivers"] = [{"name": "db", "type": "postgresql", "data_dir": "/srv/db"}]
     site.apply("unstated risk", fails_with="has no 'connection'", changes=False)
     site.variables["clustd_drivers"] = [{"name": "nginx", "type": "systemd", "unit": "nginx", "run_on": "all"},
-        {"name": "address", "type": "vip", "address": f"{VIP}/24", "interface": "eth0"}, STAMP]
+        {"name": "address", "type": "vip", "address": f"{VIP}/24", "ports": ["80/tcp"]}, STAMP]
     before = site.files(*site.hosts)
-    check("--check does not name the new driver", "drivers.stamp: is new" in site.apply("--check", "--check"))
+    plan = site.apply("--check", "--check")
+    check("--check does not name the new driver", "drivers.stamp: is new" in plan)
+    check("the virtual IP differs from the one that 'init' wrote, so it would restart", "drivers.address" not in plan)
     check("--check has changed a file", site.files(*site.hosts) == before)
     site.apply("own driver and setting")
     check("the new driver does not run on the master", cluster.settled().name == "cm-2")
