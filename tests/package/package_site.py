@@ -18,7 +18,7 @@ from rig.shell import expect, status, until
 
 PORT = 8000
 DIRECTORY = "clustd & co"  # Each client must cope with an encoded URL.
-PACKAGES = ["curl", "dnf", "gpg", "gpgv", "needrestart", "nginx", "procps", "rpm"]
+PACKAGES = ["curl", "dnf", "gpg", "gpgv", "needrestart", "nftables", "nginx", "procps", "rpm"]
 VIP = "10.0.0.100"
 # A host reaches no other repository, and nobody answers its questions. Debian's dnf lacks the last two settings.
 PREPARE = """

@@ -50,7 +50,7 @@ def three_hosts_install_and_follow_the_web_tutorial(site):
     for host in site.machines:
         site.install(host, "apt-portable")
         check("dpkg finds altered files", not expect(host, "dpkg --verify clustd"))
-    follow_page(tutorial.PAGES[0], Reader(site.lab, {}, False), tutorial.HTTPS_HEADING)
+    follow_page(tutorial.PAGES[0], Reader(site.lab, {}, False))
 
 
 def needrestart_keeps_the_service_running(site):
