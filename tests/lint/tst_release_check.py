@@ -248,6 +248,8 @@ class TestReleaseSteps(unittest.TestCase):
                 ("resources/icons/icons.qrc", "views monitor asan", "simulator chaos services"),
                 ("docs/SERVICES.md", "services candidate", "simulator chaos asan views changelog"),
                 ("docs/drivers/app.md", "asan", "simulator chaos services"),
+                ("tests/package/tst_ansible.py", "debian13-ansible candidate", "rolling-update patching machine"),
+                ("tests/package/cluster.py", "debian13-ansible rolling-update machine", "chaos"),
                 ("tests/sim/README.md", "candidate", "simulator asan"),
                 ("clustd-core/node/CMakeLists.txt", "chaos asan", "simulator model")):
             for name in f"{expired} {kept}".split():
