@@ -164,23 +164,32 @@ void ThirdPartySlotMonitor::recordSlotsAtRisk(const QList<queries::ReplicationSl
 void ThirdPartySlotMonitor::reportUnusedSlots(
     const QList<queries::ReplicationSlot> &rows, bool isLocalPrimary)
 {
-    QList<control::AlarmMessage> texts;
+    QStringList names;
+    QStringList drops;
+    bool retainsWal = false;
     for (const queries::ReplicationSlot &slot : rows) {
-        const QString &name = slot.name;
         // Do not report a replica's copies of the primary's physical slots. They are expected to
-        // have no reader until a failover. An invalidated slot retains no WAL.
+        // have no reader until a failover.
         const bool isMirror
-            = !isLocalPrimary && slot.isPhysical && m_primarySlotNames.contains(name);
-        if (isMirror || slot.hasLostWal)
+            = !isLocalPrimary && slot.isPhysical && m_primarySlotNames.contains(slot.name);
+        // On the primary, slot-lost reports an invalidated slot. On a replica, such a slot
+        // prevents the copy of a failover slot with the same name.
+        if (isMirror || (isLocalPrimary && slot.hasLostWal))
             continue;
-        texts += control::AlarmMessage{
-            u"no client reads the replication slot %1, which retains WAL here"_s.arg(name),
-            u"%1 SELECT pg_drop_replication_slot('%2') on this machine"_s.arg(isLocalPrimary
+        retainsWal = retainsWal || !slot.hasLostWal;
+        names += slot.name;
+        drops += u"pg_drop_replication_slot('%1')"_s.arg(slot.name);
+    }
+    if (names.isEmpty())
+        return reportAlarm(u"slot-unused"_s, {});
+    // All slots share one message, because the status can only locate a single remedy.
+    reportAlarm(u"slot-unused"_s,
+        {u"no client reads the replication slot %1, which %2 here"_s.arg(
+             names.join(u" or "_s), retainsWal ? u"retains WAL" : u"is left over"),
+            u"%1 SELECT %2 on this machine"_s.arg(isLocalPrimary
                     ? u"start its client, or"_s
                     : u"unless a client reads from this replica,"_s,
-                name)};
-    }
-    reportAlarm(u"slot-unused"_s, control::AlarmMessage::join(texts));
+                drops.join(u", "_s))});
 }
 
 } // namespace clustd::drivers

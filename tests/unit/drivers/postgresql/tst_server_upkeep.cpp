@@ -13,6 +13,31 @@ namespace clustd::drivers {
 
 using namespace Qt::Literals::StringLiterals;
 
+namespace {
+
+const QString kLost = u"slot-lost"_s;
+const QString kUnused = u"slot-unused"_s;
+
+/// The slot monitor of the machine cm-1, with the latest message of each of its alarms.
+struct WatchedServer
+{
+    WatchedServer()
+    {
+        QObject::connect(&monitor, &ThirdPartySlotMonitor::alarmed, &monitor,
+            [this](const QString &code, const clustd::control::AlarmMessage &message) {
+                alarms[code] = message;
+            });
+    }
+
+    QTemporaryDir directory;
+    PsqlSession local;
+    PsqlSession primary;
+    QMap<QString, clustd::control::AlarmMessage> alarms;
+    ThirdPartySlotMonitor monitor{local, {u"c"_s, u"cm-1"_s, directory.path()}, u"db"_s, nullptr};
+};
+
+} // namespace
+
 class TestServerUpkeep : public QObject
 {
     Q_OBJECT
@@ -67,70 +92,53 @@ private Q_SLOTS:
 
     void aSlotThatTheServerHasInvalidatedIsLost()
     {
-        const QTemporaryDir directory;
-        PsqlSession session;
-        ThirdPartySlotMonitor watch(
-            session, {u"c"_s, u"cm-1"_s, directory.path()}, u"db"_s, nullptr);
-        QMap<QString, QString> alarms;
-        connect(&watch, &ThirdPartySlotMonitor::alarmed, this,
-            [&alarms](const QString &code, const clustd::control::AlarmMessage &what) {
-                alarms[code] = what.text();
-            });
+        WatchedServer server;
 
-        session.setPsqlCommand(psqlWithSlot(u"debezium|logical||lost"_s));
-        watch.syncFromPrimary(u"cm-1"_s, session);
-        QTRY_VERIFY(alarms.value(u"slot-lost"_s).contains(u"debezium has fallen behind"));
+        server.local.setPsqlCommand(psqlWithSlot(u"debezium|logical||lost"_s));
+        server.monitor.syncFromPrimary(u"cm-1"_s, server.local);
+        QTRY_VERIFY(server.alarms[kLost].text().contains(u"debezium has fallen behind"));
 
-        session.setPsqlCommand(psqlWithSlot(u"debezium|logical|0/3A|idle"_s));
-        watch.syncFromPrimary(u"cm-1"_s, session);
-        QTRY_VERIFY(alarms.value(u"slot-lost"_s).contains(u"idle_replication_slot_timeout"));
+        server.local.setPsqlCommand(psqlWithSlot(u"debezium|logical|0/3A|idle"_s));
+        server.monitor.syncFromPrimary(u"cm-1"_s, server.local);
+        QTRY_VERIFY(server.alarms[kLost].text().contains(u"idle_replication_slot_timeout"));
 
-        session.setPsqlCommand(psqlWithSlot(u"debezium|logical|0/3A|reserved"_s));
-        watch.syncFromPrimary(u"cm-1"_s, session);
-        QTRY_COMPARE(alarms.value(u"slot-lost"_s), QString());
+        server.local.setPsqlCommand(psqlWithSlot(u"debezium|logical|0/3A|reserved"_s));
+        server.monitor.syncFromPrimary(u"cm-1"_s, server.local);
+        QTRY_COMPARE(server.alarms[kLost].text(), QString());
     }
 
     /// Each machine raises this alarm, and a remedy without a place is shown for that machine.
     void theRemedyForAMissingSlotNamesTheNewPrimary()
     {
-        const QTemporaryDir directory;
-        PsqlSession local;
-        PsqlSession primary;
-        ThirdPartySlotMonitor watch(local, {u"c"_s, u"cm-1"_s, directory.path()}, u"db"_s, nullptr);
-        QString remedy;
-        connect(&watch, &ThirdPartySlotMonitor::alarmed, this,
-            [&remedy](const QString &, const clustd::control::AlarmMessage &what) {
-                remedy += what.remedy;
-            });
-        local.setPsqlCommand(psqlWithSlot({}));
-        primary.setPsqlCommand(psqlWithSlot(u"other|logical|0/3A|reserved"_s));
+        WatchedServer server;
+        server.local.setPsqlCommand(psqlWithSlot({}));
+        server.primary.setPsqlCommand(psqlWithSlot(u"other|logical|0/3A|reserved"_s));
 
-        watch.recordLocalPrimarySlots({u"debezium"_s});
-        watch.syncFromPrimary(u"cm-2"_s, primary);
+        server.monitor.recordLocalPrimarySlots({u"debezium"_s});
+        server.monitor.syncFromPrimary(u"cm-2"_s, server.primary);
 
-        QTRY_VERIFY(remedy.startsWith(u"create it on cm-2;"));
+        QTRY_VERIFY(server.alarms[kLost].remedy.startsWith(u"create it on cm-2;"));
     }
 
     /// The slot's client follows the primary, so starting it would not free the WAL on a replica.
-    void aReplicaIsToldToDropTheSlotsThatStillRetainWal()
+    void aReplicaIsToldToDropItsOwnSlots()
     {
-        const QTemporaryDir directory;
-        PsqlSession local;
-        PsqlSession primary;
-        ThirdPartySlotMonitor watch(local, {u"c"_s, u"cm-1"_s, directory.path()}, u"db"_s, nullptr);
-        QString text;
-        connect(&watch, &ThirdPartySlotMonitor::alarmed, this,
-            [&text](const QString &, const clustd::control::AlarmMessage &what) {
-                text += what.text();
-            });
+        WatchedServer server;
         const QString slot = u"debezium|logical|0/3A|reserved"_s;
-        local.setPsqlCommand(psqlWithSlot({}, {slot, u"invalidated|logical||lost"_s}));
-        primary.setPsqlCommand(psqlWithSlot(slot));
+        const QString invalidated = u"audit|logical||lost"_s;
+        server.local.setPsqlCommand(psqlWithSlot({}, {slot, invalidated}));
+        server.primary.setPsqlCommand(psqlWithSlot(slot));
 
-        watch.syncFromPrimary(u"cm-2"_s, primary);
+        server.monitor.syncFromPrimary(u"cm-2"_s, server.primary);
 
-        QTRY_VERIFY(text.contains(u"this replica, SELECT pg_drop_replication_slot('debezium')"));
-        QVERIFY(!text.contains(u"invalidated"));
+        QTRY_VERIFY(server.alarms[kUnused].fact.endsWith(u"retains WAL here"));
+        QVERIFY(server.alarms[kUnused].remedy.contains(
+            u"this replica, SELECT pg_drop_replication_slot('debezium'), "
+            u"pg_drop_replication_slot('audit') on"));
+
+        server.local.setPsqlCommand(psqlWithSlot({}, {invalidated}));
+        server.monitor.syncFromPrimary(u"cm-2"_s, server.primary);
+        QTRY_VERIFY(server.alarms[kUnused].fact.endsWith(u"audit, which is left over here"));
     }
 
     /// Debian's own value names a directory in /run, which is missing after a reboot.
