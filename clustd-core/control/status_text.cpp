@@ -65,7 +65,7 @@ QStringList problemParts(const ClusterStatus &status, const Diagnosis &diagnosis
     // These problems are the reason why no further machine may fail.
     static const QStringList reasons{u"link-broken"_s, u"link-slow"_s, u"redundancy-unconfirmed"_s,
         u"replica-missing"_s, u"machine-starting"_s, u"failover-blocked"_s, u"no-successor"_s,
-        u"too-few-voters"_s};
+        u"too-few-voters"_s, u"too-many-witnesses"_s};
     const Problem *worst = diagnosis.worst();
     QStringList parts;
     if (worst)
@@ -236,6 +236,16 @@ QString orderText(const OrderRow &order)
                                             : text + u": "_s + order.reason);
 }
 
+QString updateOutcomeText(const NodeRow &node)
+{
+    if (node.updateStage == election::UpdateStage::Withdrawn)
+        return u"was withdrawn, because its hand-over has failed"_s;
+    if (isOfUpdate(node.maintenanceKind) || !blocksUpdates(node.updateStage))
+        return {};
+    return u"has %1, and no other host is updated meanwhile"_s.arg(
+        node.updateStage == election::UpdateStage::Stopped ? u"stopped" : u"not finished");
+}
+
 QString statusDetails(const ClusterStatus &status)
 {
     const Diagnosis diagnosis = diagnose(status);
@@ -252,13 +262,8 @@ QString statusDetails(const ClusterStatus &status)
                     : isOfUpdate(node.maintenanceKind) ? u"after a stopped update "_s
                                                        : QString(),
                 order);
-        if (node.updateStage == election::UpdateStage::Withdrawn)
-            text += u"the update of %1 was withdrawn, because its hand-over has failed\n"_s.arg(
-                printable(node.id));
-        if (!isOfUpdate(node.maintenanceKind) && blocksUpdates(node.updateStage))
-            text += u"the update of %1 has %2, and no other host is updated meanwhile\n"_s.arg(
-                printable(node.id),
-                node.updateStage == election::UpdateStage::Stopped ? u"stopped" : u"not finished");
+        if (const QString outcome = updateOutcomeText(node); !outcome.isEmpty())
+            text += u"the update of %1 %2\n"_s.arg(printable(node.id), outcome);
     }
     if (!status.why.isEmpty())
         text += u"why     "_s + printable(status.why) + u'\n';

@@ -20,6 +20,10 @@ namespace clustd::control {
 /// "by admin/alice until 2026-01-01 12:00:00Z: new disk"; may be empty.
 [[nodiscard]] QString orderText(const OrderRow &order);
 
+/// Completes "the update of this host ..." if that update is incomplete, although the machine is
+/// not in maintenance for it. Returns an empty string otherwise.
+[[nodiscard]] QString updateOutcomeText(const NodeRow &node);
+
 /// What follows it: why it is so, quorum and lease, then machines and drivers.
 [[nodiscard]] QString statusDetails(const ClusterStatus &status);
 /// Empty where there is none.

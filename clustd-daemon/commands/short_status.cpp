@@ -133,6 +133,8 @@ void addMachineNotes(
             const QString order = control::orderText(*node.maintenanceOrder);
             add(order, u"in maintenance (%1)"_s.arg(order));
         }
+        const QString outcome = control::updateOutcomeText(node);
+        add(outcome, u"the update "_s + outcome);
         if (node.isReachable())
             add(node.detail, control::forInstance(node.detail, status.instance));
         for (const control::DriverRow &driver : node.drivers)

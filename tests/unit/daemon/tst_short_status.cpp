@@ -68,6 +68,15 @@ cm-2         10.0.0.2  follower  healthy  db (replica, 0 MB behind)
 cm-3         10.0.0.3  witness   healthy  -)"_s.split(u'\n'));
     }
 
+    void showsAStoppedUpdateOfAMachineThatIsInService()
+    {
+        ClusterStatus status = databaseWithWitness();
+        status.nodes[0].updateStage = clustd::election::UpdateStage::Stopped;
+        QCOMPARE(shortRows(status).constLast(),
+            u"cm-1: the update has stopped, and no other host is updated meanwhile"_s);
+        QVERIFY(clustd::control::statusDetails(status).contains(u"update of cm-1 has stopped"));
+    }
+
     void longNamesAndManyDriversFitIn12Lines()
     {
         for (const int padding : {0, 20, 60}) {
