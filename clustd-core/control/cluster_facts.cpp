@@ -5,6 +5,7 @@
 #include "control/stopped_replica.h"
 #include "control/successors.h"
 #include "control/verdict.h"
+#include "election/set_change.h"
 #include "util/find_by.h"
 
 #include <algorithm>
@@ -175,6 +176,18 @@ election::ClusterFacts factsOf(const ClusterStatus &status)
             member.isDown, (mayGoDown ? member.machine : member.holder).toStdString()});
     }
     return facts;
+}
+
+bool hasTooManyWitnesses(const ClusterStatus &status)
+{
+    std::vector<election::Member> members;
+    for (const NodeRow &node : status.nodes) {
+        if (node.role != u"standby")
+            members.push_back({toNodeId(node.name()), node.role == u"witness"});
+    }
+    const std::size_t withData = election::countElectable(members);
+    return voterSetOf(status).isSynchronous() && withData > 2
+        && election::VoterSet({}, std::move(members)).copiesPerCommit(withData) == withData;
 }
 
 bool canTakeOver(

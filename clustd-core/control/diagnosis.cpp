@@ -82,6 +82,7 @@ std::vector<Problem> ProblemFinder::find(const ClusterStatus &status, Verdict av
     finder.addUnhealthyMachines();
     if (isServed || blocked != nullptr)
         finder.addFailedStarts(Problem::Level::Warning);
+    finder.addSurplusWitness();
     const bool hasOtherObstacle = std::ranges::any_of(status.nodes,
         [](const NodeRow &node) { return node.role != u"witness" && !obstacleOf(node).isEmpty(); });
     if (isServed && !finder.addSingleCopy() && (!status.canLoseIfRepaired || hasOtherObstacle))

@@ -1,6 +1,7 @@
 // The rules about machines, links, redundancy and alarms.
 
 #include "control/alarm_problem.h"
+#include "control/cluster_facts.h"
 #include "control/problem_finder.h"
 #include "control/remedy.h"
 #include "control/service_facts.h"
@@ -235,6 +236,23 @@ bool ProblemFinder::addSingleCopy()
     return true;
 }
 
+void ProblemFinder::addSurplusWitness()
+{
+    if (!m_status.master || !hasTooManyWitnesses(m_status))
+        return;
+    const auto isWitness = [](const NodeRow &node) { return node.role == u"witness"; };
+    const QStringList absent = machinesWhere(
+        [&isWitness](const NodeRow &node) { return isWitness(node) && !node.isReachable(); });
+    // Each machine lists itself first, but all must name the same witness.
+    const QString witness = std::ranges::max(absent.isEmpty() ? machinesWhere(isWitness) : absent);
+    add(Level::Warning, u"too-many-witnesses"_s, {witness},
+        tr("with this many witnesses, a commit needs every voter with data"),
+        (absent.isEmpty()
+                ? tr("on the witness %1, run 'clustd leave'")
+                : tr("delete the witness %1 from cluster.machines, and run 'clustd apply'"))
+            .arg(witness));
+}
+
 void ProblemFinder::addLostRedundancy()
 {
     if (!m_status.redundancyGap.isEmpty()) {
@@ -252,9 +270,9 @@ void ProblemFinder::addLostRedundancy()
                "what it tests"));
         return;
     }
-    // These alarms name the cause, and a healthy machine would be blamed below.
+    // These problems name the cause, and a healthy machine would be blamed below.
     const bool isExplained = findBy(m_status.alarms, &AlarmRow::code, u"etcd-member-down")
-        || findBy(m_status.alarms, &AlarmRow::code, u"state-disk");
+        || findBy(m_status.alarms, &AlarmRow::code, u"state-disk") || hasTooManyWitnesses(m_status);
     if (m_status.canLose > 0 || m_status.election == u"naive" || m_status.hearsay
         || !m_status.brokenLinks.empty() || !hasSpareVoter(m_status) || isExplained)
         return;
@@ -266,19 +284,11 @@ void ProblemFinder::addLostRedundancy()
         return node.state == u"follower" && obstacleOf(node).isEmpty() && !hasStoppedReplica(node);
     });
     if (m_status.needsCopies) {
-        const QStringList replicas = machinesWhere([this](const NodeRow &node) {
+        add(Level::Warning, u"replica-missing"_s, machinesWhere([this](const NodeRow &node) {
             return node.id != m_status.master && node.role != u"witness"
                 && (node.dataRole.isEmpty() || node.learner
                     || findBy(m_status.alarms, &AlarmRow::node, node.id));
-        });
-        const QStringList witnesses
-            = machinesWhere([](const NodeRow &node) { return node.role == u"witness"; });
-        if (replicas.isEmpty() && witnesses.size() > 1)
-            return add(Level::Warning, u"replica-missing"_s, {},
-                tr("commits would wait if a machine with data failed"),
-                tr("on the witness %1, run 'clustd leave', so that a commit needs fewer copies")
-                    .arg(witnesses.constLast()));
-        add(Level::Warning, u"replica-missing"_s, replicas,
+        }),
             tr("commits would wait for a missing replica"),
             tr("wait for the replica to catch up, or repair it as its alarm says"));
     } else if (!starting.isEmpty()) {

@@ -52,6 +52,7 @@ private:
     void addPendingUpgrade();
     /// Returns true if the primary may commit alone (D4, D16).
     [[nodiscard]] bool addSingleCopy();
+    void addSurplusWitness();
     void addLostRedundancy();
     /// Returns what to do about the temporary maintenance of @p node.
     /// @param isNeeded the service is down, and the machine might restore it

@@ -6,6 +6,7 @@
 #include "commands/init_answers.h"
 #include "commands/load_config.h"
 #include "commands/provisioning_support.h"
+#include "control/cluster_facts.h"
 #include "control/control_api.h"
 #include "control/slow_link.h"
 #include "output.h"
@@ -230,9 +231,9 @@ QString outlook(const config::Config &config, bool hasMaster)
             [](const control::NodeRow &row) { return row.id.isEmpty(); });
         return now.waitingFor.contains(now.self)
             || (now.master
-                && (!isThird || isAnyAway
+                && (!isThird || isAnyAway || control::hasTooManyWitnesses(now)
                     || (now.canLoseIfRepaired.value_or(now.canLose) > 0
-                        && !isWitnessVotePending(now) && !hasAlarm(now, u"single-voter"_s))));
+                        && !hasAlarm(now, u"single-voter"_s))));
     };
     // Without a master, only the replacement of a single voter has something to wait for.
     static_cast<void>(waitUnlessInterrupted(isSettled, hasMaster ? 15s : isThird ? 0s : 5s));
@@ -242,6 +243,9 @@ QString outlook(const config::Config &config, bool hasMaster)
     if (!now.master)
         return hasMaster ? u"It has no contact with a master yet; 'clustd%1 status' says why."_s
                          : u"'clustd%1 status' shows the cluster."_s;
+    if (control::hasTooManyWitnesses(now))
+        return u"With this many witnesses, a commit needs every voter with data; 'clustd%1 status' "
+               u"says what to do."_s;
     if (hasAlarm(now, u"differs-from-primary"_s))
         return u"A replica's settings differ from the primary's, so clients may be refused after a "
                u"failover; 'clustd%1 status' says what to change."_s;
@@ -251,11 +255,10 @@ QString outlook(const config::Config &config, bool hasMaster)
     });
     if (isThird && isAnySlow && !slowLinkWarning(config).isEmpty())
         return u"A slow link may prevent a failover until you raise failover_within; see 'clustd%1 status'."_s;
-    if (now.canLose > 0 && !isWitnessVotePending(now) && !hasAlarm(now, u"replica-not-whole"_s))
+    if (now.paused)
+        return u"The cluster is paused, so nothing fails over until 'clustd%1 resume'."_s;
+    if (now.canLose > 0 && !hasAlarm(now, u"replica-not-whole"_s))
         return u"Automatic failover is available now. Test it: clustd%1 drill"_s;
-    if (now.canLose == 0 && now.needsCopies
-        && std::ranges::count(now.nodes, u"witness"_s, &control::NodeRow::role) > 1)
-        return u"Commits would wait if a machine with data failed; 'clustd%1 status' says what to do."_s;
     if (!isThird)
         return u"Automatic failover is not available yet. Add a third machine. 'clustd%1 "
                u"status' shows the cluster."_s;

@@ -125,11 +125,4 @@ Result<QString> checkAdmission(DaemonAccess &daemon)
             .arg(master->id));
 }
 
-bool isWitnessVotePending(const control::ClusterStatus &status)
-{
-    const control::NodeRow *self = status.find(status.self);
-    return self != nullptr && self->role == u"witness" && !status.set.voters.empty()
-        && !status.set.voters.contains(status.self);
-}
-
 } // namespace clustd::provisioning

@@ -26,8 +26,4 @@ namespace clustd::provisioning {
 /// Refused, if the master ignores this machine.
 [[nodiscard]] Result<QString> checkAdmission(DaemonAccess &daemon);
 
-/// Returns whether this machine is a witness that the voter set does not include yet. Its vote can
-/// raise the number of copies that a commit needs (D3), and thus lower `can_lose`.
-[[nodiscard]] bool isWitnessVotePending(const control::ClusterStatus &status);
-
 } // namespace clustd::provisioning

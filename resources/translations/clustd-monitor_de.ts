@@ -306,12 +306,16 @@
         <translation>alle Maschinen laufen lassen, bis die Prüfung gelingt; schlägt sie weiter fehl, die Ursache beheben</translation>
     </message>
     <message>
-        <source>commits would wait if a machine with data failed</source>
-        <translation>Commits würden warten, wenn eine Maschine mit Daten ausfiele</translation>
+        <source>with this many witnesses, a commit needs every voter with data</source>
+        <translation>bei so vielen Zeugen braucht ein Commit jeden Wähler mit Daten</translation>
     </message>
     <message>
-        <source>on the witness %1, run &apos;clustd leave&apos;, so that a commit needs fewer copies</source>
-        <translation>auf dem Zeugen %1 &apos;clustd leave&apos; ausführen, damit ein Commit weniger Kopien braucht</translation>
+        <source>on the witness %1, run &apos;clustd leave&apos;</source>
+        <translation>auf dem Zeugen %1 &apos;clustd leave&apos; ausführen</translation>
+    </message>
+    <message>
+        <source>delete the witness %1 from cluster.machines, and run &apos;clustd apply&apos;</source>
+        <translation>den Zeugen %1 aus cluster.machines löschen und &apos;clustd apply&apos; ausführen</translation>
     </message>
     <message>
         <source>commits would wait for a missing replica</source>

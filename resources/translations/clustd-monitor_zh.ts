@@ -306,12 +306,16 @@
         <translation>检查通过前请保持所有机器运行；若持续失败，请修复被检查的对象</translation>
     </message>
     <message>
-        <source>commits would wait if a machine with data failed</source>
-        <translation>若一台存有数据的机器故障，提交将会等待</translation>
+        <source>with this many witnesses, a commit needs every voter with data</source>
+        <translation>见证节点过多，每次提交都需要所有存有数据的投票者</translation>
     </message>
     <message>
-        <source>on the witness %1, run &apos;clustd leave&apos;, so that a commit needs fewer copies</source>
-        <translation>在见证节点 %1 上运行 &apos;clustd leave&apos;，使提交所需的副本更少</translation>
+        <source>on the witness %1, run &apos;clustd leave&apos;</source>
+        <translation>在见证节点 %1 上运行 &apos;clustd leave&apos;</translation>
+    </message>
+    <message>
+        <source>delete the witness %1 from cluster.machines, and run &apos;clustd apply&apos;</source>
+        <translation>从 cluster.machines 中删除见证节点 %1，然后运行 &apos;clustd apply&apos;</translation>
     </message>
     <message>
         <source>commits would wait for a missing replica</source>

@@ -6,6 +6,7 @@
 #include "control/status_text.h"
 #include "control/successors.h"
 #include "unit/control/sample_status.h"
+#include "util/find_by.h"
 
 #include <QFile>
 #include <QJsonDocument>
@@ -365,26 +366,36 @@ private Q_SLOTS:
         QCOMPARE(diagnose(status).problems.front().cause, u"commits have only one copy, on cm-1"_s);
     }
 
-    void aSecondWitnessIsBlamedOnlyIfNoReplicaIsMissing()
+    void tooManyWitnessesAreNamedWhateverElseIsWrong()
     {
         ClusterStatus status = sampleStatus();
+        status.synchronous = status.needsCopies = true;
         status.canLose = 0;
-        status.needsCopies = true;
-        for (NodeRow &node : status.nodes)
-            node.dataRole = node.id == status.master ? u"primary"_s : u"replica"_s;
-        const auto blamesAWitness
-            = [&status] { return diagnose(status).problems.at(0).remedy.contains(u"witness"); };
-        for (const QString &id : {u"cm-4"_s, u"cm-5"_s}) {
-            QVERIFY(!blamesAWitness());
+        const auto remedy = [&status] {
+            const std::vector<Problem> problems = diagnose(status).problems;
+            const Problem *found = findBy(problems, &Problem::code, u"too-many-witnesses");
+            return found ? found->remedy : QString();
+        };
+        for (const QString &id : {u"cm-5"_s, u"cm-4"_s}) {
+            QCOMPARE(remedy(), QString());
             NodeRow witness = status.nodes.back();
             witness.id = id;
             witness.role = u"witness"_s;
-            witness.dataRole.clear();
             status.nodes.push_back(witness);
         }
-        QVERIFY(diagnose(status).problems.at(0).remedy.startsWith(u"On the witness cm-5, run"));
-        status.nodes[1].dataRole.clear();
-        QVERIFY(!blamesAWitness());
+        QCOMPARE(codesOf(status), u"too-many-witnesses"_s);
+        QCOMPARE(remedy(), u"On the witness cm-5, run 'clustd leave'."_s);
+
+        status.nodes[1].state = u"unreachable"_s;
+        QCOMPARE(remedy(), u"On the witness cm-5, run 'clustd leave'."_s);
+        status.nodes.back().state = u"unreachable"_s;
+        QVERIFY(remedy().startsWith(u"Delete the witness cm-4 from"));
+
+        status.synchronous = false;
+        QCOMPARE(remedy(), QString());
+        status.synchronous = true;
+        status.nodes[1].role = u"standby"_s; // The survivor of two voters commits alone (D4).
+        QCOMPARE(remedy(), QString());
     }
 
     void consentIsOfferedOnlyForTheNewestDatabase()
