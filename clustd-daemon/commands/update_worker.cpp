@@ -7,6 +7,7 @@
 #include "commands/update_job.h"
 #include "commands/update_test.h"
 #include "commands/updated_host.h"
+#include "config/instance.h"
 #include "control/successors.h"
 #include "output.h"
 #include "plan_directory.h"
@@ -527,7 +528,10 @@ ExitCode continueUpdate()
         : fail(ErrorCode::Usage, {}, std::get<Answer>(parsed).text);
     if (instances)
         return UpdateWorker(*job, *arguments, std::move(*instances)).run();
-    job->code = job->phase == UpdatePhase::Requested ? ExitCode::Config : ExitCode::Failed;
+    // A host that has left its last cluster has no stopped update that anybody could resume.
+    const bool hasStopped
+        = job->phase != UpdatePhase::Requested && !config::Instance::all().isEmpty();
+    job->code = hasStopped ? ExitCode::Failed : ExitCode::Config;
     job->phase = UpdatePhase::Ended;
     job->result = instances.error().text();
     return job->save() ? ExitCode::Done : ExitCode::Failed;

@@ -226,9 +226,23 @@ def no_host_reboots_while_one_is_dead(site):
     check("a host has changed", site.boots() == boots and not site.updated())
 
 
+def a_host_that_has_left_is_patched_by_debian(site):
+    """The host leaves during an update, which then must not count as stopped."""
+    for host in site.machines:
+        if not host.is_on:
+            host.boot()
+    host = site.machines[0]
+    until("a host may stop", functools.partial(ask, host, "clustd host may-stop"))
+    run(host, "clustd host update --reboot --wait 2m 'clustd -i web leave --yes && clustd -i db leave --yes'")
+    until("the update has ended", functools.partial(ask, host, "clustd host update --follow 2>&1 | grep 'no configuration'"))
+    expect(host, "clustd host update --follow", 3)
+    for unit, has_run in (("apt-daily-upgrade", "yes"), ("clustd-patch", "no")):
+        expect(host, f"systemctl start {unit}; systemctl show -P ConditionResult {unit}", text=has_run)
+
+
 STORY = [follows_the_tutorial, the_timers_fire_at_once, the_script_reboots_all_hosts, the_master_is_rebooted_plainly, without_an_upgrade_no_turn_is_taken,
          needrestart_upgrades_named_instances, a_dead_repository_stops_no_upgrade, a_broken_package_reaches_one_host,
-         a_withdrawn_update_waits_for_other_upgrades, no_host_reboots_while_one_is_dead]
+         a_withdrawn_update_waits_for_other_upgrades, no_host_reboots_while_one_is_dead, a_host_that_has_left_is_patched_by_debian]
 
 
 def main():
