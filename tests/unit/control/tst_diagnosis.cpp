@@ -373,7 +373,7 @@ private Q_SLOTS:
         status.canLose = 0;
         const auto remedy = [&status] {
             const std::vector<Problem> problems = diagnose(status).problems;
-            const Problem *found = findBy(problems, &Problem::code, u"too-many-witnesses");
+            const Problem *found = clustd::findBy(problems, &Problem::code, u"too-many-witnesses");
             return found ? found->remedy : QString();
         };
         for (const QString &id : {u"cm-5"_s, u"cm-4"_s}) {
