@@ -289,9 +289,11 @@ void Mesh::Private::onMachineUp(Link *link)
         qCDebug(lcLink, "%s at %s: authenticated, %s -> additional connection",
             link->peer().name.c_str(), qUtf8Printable(link->address()), dialled);
 
-    connect(link, &Link::received, this, [this, node](const wire::Content &content, Instant at) {
-        Q_EMIT q.peerContent(node, content, at);
-    });
+    connect(
+        link, &Link::received, this, [this, link, node](const wire::Content &content, Instant at) {
+            if (!std::holds_alternative<wire::NodeStatusMessage>(content) || acceptStatus(*link))
+                Q_EMIT q.peerContent(node, content, at);
+        });
     const bool isOneClosed = decideDuplicates(peer);
     noteOldSecret(node.machine, peer);
     updateRoster();
@@ -307,6 +309,19 @@ void Mesh::Private::onMachineUp(Link *link)
         Q_EMIT q.peerRelinked(node);
     if (wasStalled)
         Q_EMIT q.peerRecovered(node);
+}
+
+bool Mesh::Private::acceptStatus(const Link &link)
+{
+    const auto peer = machines.find(NodeId{link.peer().name});
+    if (peer == machines.end())
+        return true;
+    Instant &newest = peer->second.statusLinkUpSince;
+    const bool isOvertaken = link.upSince() < newest
+        && std::ranges::contains(peer->second.links, newest, &Link::upSince);
+    if (!isOvertaken)
+        newest = link.upSince();
+    return !isOvertaken;
 }
 
 void Mesh::Private::checkForClone(Peer &peer, const Link &incoming)

@@ -69,6 +69,7 @@ public:
         election::NodeIncarnation
             node; ///< That the links join; of the last one while there is none
         std::vector<link::Link *> links; ///< Up, oldest first; the newest is written
+        Instant statusLinkUpSince{}; ///< Of the link that delivered the latest status.
         std::vector<Waiting> waiting;
         /// Where this incarnation dialled us from, by protocol: whose name has an IPv6 and an IPv4
         /// address uses now one, now the other.
@@ -106,6 +107,9 @@ public:
     void watch(link::Link *link, Target *target);
     void onUp(link::Link *link);
     void onMachineUp(link::Link *link);
+    /// Records a status on @p link. Returns false if a newer link has already delivered one: after
+    /// an outage, TCP still delivers what it had queued on the replaced link.
+    [[nodiscard]] bool acceptStatus(const link::Link &link);
     /// Raises `cloned-machine` if a link from another address still answers after @p incoming has
     /// come up. If the peer's address has merely changed, that link is dead.
     void checkForClone(Peer &peer, const link::Link &incoming);
