@@ -317,11 +317,11 @@ bool Mesh::Private::acceptStatus(const Link &link)
     if (peer == machines.end())
         return true;
     Instant &newest = peer->second.statusLinkUpSince;
-    const bool isOvertaken = link.upSince() < newest
-        && std::ranges::contains(peer->second.links, newest, &Link::upSince);
-    if (!isOvertaken)
-        newest = link.upSince();
-    return !isOvertaken;
+    newest = std::max(newest, link.upSince());
+    // If no newer link has stayed, the peer writes on this one again.
+    return std::ranges::none_of(peer->second.links, [&](const Link *other) {
+        return link.upSince() < other->upSince() && other->upSince() <= newest;
+    });
 }
 
 void Mesh::Private::checkForClone(Peer &peer, const Link &incoming)

@@ -19,6 +19,10 @@ StatusSender::StatusSender(
     , m_mesh(mesh)
     , m_buildOwnDetail(std::move(detail))
 {
+    // The last detail may have been lost with the old link, or dropped there as outdated.
+    const auto resend = [this](const election::NodeIncarnation &peer) { renewFor(peer.machine); };
+    connect(&mesh, &mesh::Mesh::peerRelinked, this, resend);
+    connect(&mesh, &mesh::Mesh::peerRecovered, this, resend);
 }
 
 void StatusSender::send(const election::NodeIncarnation &to, const election::NodeStatus &status)

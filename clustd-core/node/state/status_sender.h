@@ -3,6 +3,8 @@
 #include "node/state/own_machine.h"
 #include "node/state/peer_detail.h"
 
+#include <QObject>
+
 #include <functional>
 #include <map>
 #include <optional>
@@ -11,7 +13,7 @@ namespace clustd::node {
 
 /// Sends this machine's election status to the peers. The detailed status (PeerDetail) is attached
 /// every few seconds, and immediately after a change. Thread: the cluster thread.
-class StatusSender
+class StatusSender : public QObject
 {
 public:
     /// The first two arguments must outlive this object.
