@@ -39,6 +39,8 @@ if(Python3_FOUND AND NOT CLUSTD_SANITIZER)
     set_tests_properties(tst_systemd_container tst_systemd_suspension PROPERTIES PROCESSORS 5 COST 1900)
     # This story is CPU-bound, so its total time depends on the host. Each wait in it has its own deadline.
     set_tests_properties(tst_systemd_container PROPERTIES LABELS integration TIMEOUT 1200 SKIP_RETURN_CODE 77)
+    # This story repeats 'init' and 'leave' twice for each call of systemctl. Each command has its own deadline.
+    set_tests_properties(tst_systemd_growing PROPERTIES TIMEOUT 1200)
     set_property(TEST tst_systemd_container tst_systemd_gate tst_systemd_growing tst_systemd_suspension APPEND PROPERTY LABELS checklist)
 endif()
 if(Python3_FOUND)
