@@ -62,6 +62,14 @@ def install_unit(host, settings):
     expect(host, "systemctl daemon-reload")
 
 
+def own_verdict(host, command):
+    """Returns what 'clustd check' itself says of the machine. It also prints the daemon's alarms, which may concern an earlier unit."""
+    output = run(host, command).stdout
+    lines = [line for line in output.splitlines() if line.startswith("machine ")]
+    check(f"no verdict on the machine: {output}", len(lines) == 1)
+    return lines[0]
+
+
 def set_up(lab):
     first, second, witness = (lab.add_host() for _ in range(3))
     for host in lab.hosts:
@@ -83,9 +91,9 @@ def only_certain_needs_are_reported(lab):
     expect(follower, "chmod +x /var/gunicorn")
     for settings in [*MISSING, *NOT_MISSING]:
         install_unit(follower, settings)
-        output = run(follower, "clustd check").stdout
+        output = own_verdict(follower, "clustd check")
         is_reported = "this machine lacks" in output or "app.service requires" in output
-        check(f"{settings}: {output}", output and is_reported == (settings in MISSING) and MISSING.get(settings, "") in output)
+        check(f"{settings}: {output}", is_reported == (settings in MISSING) and MISSING.get(settings, "") in output)
 
 
 def a_later_mount_may_provide_a_job(lab):
@@ -95,8 +103,8 @@ def a_later_mount_may_provide_a_job(lab):
     head = follower.read(hosts.CONFIG).split("drivers:")[0] + "drivers:\n  - {name: job, type: systemd, unit: job.timer}\n"
     for mount in "", "  - {name: data, type: systemd, unit: var-data.mount}\n":
         follower.write("/etc/job.yml", head + mount)
-        output = run(follower, "CLUSTD_CONFIG=/etc/job.yml clustd check").stdout
-        check(output, output and ("lacks the program /var/data/job" in output) != bool(mount))
+        output = own_verdict(follower, "CLUSTD_CONFIG=/etc/job.yml clustd check")
+        check(output, ("lacks the program /var/data/job" in output) != bool(mount))
 
 
 def an_unready_follower_is_still_elected(lab):
