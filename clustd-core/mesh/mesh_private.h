@@ -69,7 +69,8 @@ public:
         election::NodeIncarnation
             node; ///< That the links join; of the last one while there is none
         std::vector<link::Link *> links; ///< Up, oldest first; the newest is written
-        Instant statusLinkUpSince{}; ///< Of the newest link that has delivered a status.
+        /// The time at which the newest link that has delivered a status came up.
+        Instant statusLinkUpSince{};
         std::vector<Waiting> waiting;
         /// Where this incarnation dialled us from, by protocol: whose name has an IPv6 and an IPv4
         /// address uses now one, now the other.
