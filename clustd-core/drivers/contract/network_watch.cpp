@@ -17,7 +17,18 @@ struct NetworkWatch::Source
         QObject::connect(&notifier, &QSocketNotifier::activated, &notifier, [this] { read(); });
     }
 
+    /// The kernel reports an overflow once, ahead of the queued messages, and then drops new ones
+    /// silently until the queue is empty. So the queue must be empty before a timer fires.
     void read()
+    {
+        while (dispatchQueued() == ENOBUFS) {
+            for (const NetworkWatch *watch : watches)
+                watch->m_timer.start(0);
+        }
+    }
+
+    /// Returns the errno that has ended the reading.
+    int dispatchQueued()
     {
         while (const std::optional<RouteReply> message = socket.next()) {
             const Event event{*message, interfaceIn(*message), addressIn(*message)};
@@ -26,10 +37,7 @@ struct NetworkWatch::Source
                     watch->m_timer.start(0);
             }
         }
-        if (socket.error() == ENOBUFS) {
-            for (const NetworkWatch *watch : watches)
-                watch->m_timer.start(0);
-        }
+        return socket.error();
     }
 
     RouteSocket socket;

@@ -5,6 +5,8 @@ clustd_test(NAME tst_check_processes LABEL unit SOURCES tst_check_processes.cpp 
 clustd_test(NAME tst_driver_processes LABEL unit SOURCES tst_driver_processes.cpp LIBS clustd_driver_processes)
 clustd_test(NAME tst_exec_driver LABEL unit SOURCES tst_exec_driver.cpp exec_fixture.h LIBS clustd_drivers)
 clustd_test(NAME tst_pending_action LABEL unit SOURCES tst_pending_action.cpp LIBS clustd_driver_contract)
+clustd_test(NAME tst_network_watch LABEL unit SOURCES tst_network_watch.cpp LIBS clustd_driver_contract)
+set_property(TEST tst_network_watch APPEND PROPERTY ENVIRONMENT QT_NO_GLIB=1)
 clustd_test(NAME tst_role_step LABEL unit SOURCES tst_role_step.cpp LIBS clustd_driver_exec)
 clustd_test(NAME tst_replicated_driver LABEL unit SOURCES tst_replicated_driver.cpp LIBS clustd_config)
 clustd_test(NAME tst_second_copy LABEL unit SOURCES tst_second_copy.cpp driver_by_hand.h LIBS clustd_config clustd_driver_exec Qt6::Network)
