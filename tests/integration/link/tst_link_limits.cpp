@@ -5,6 +5,7 @@
 #include "support/mesh_machine.h"
 #include "support/raw_socket.h"
 #include "support/tcp_proxy.h"
+#include "wire/codec.h"
 
 #include <QCborArray>
 #include <QTcpSocket>
@@ -201,9 +202,16 @@ void TestLinkLimits::clientThatFloodsIsBusy()
     QTRY_VERIFY(alice->hasSession());
     alice->sendReady();
     QTRY_COMPARE(m_n1->clientUps.size(), 1U);
+    // Both meshes run on this thread, so their link would time out during a long preparation.
+    QByteArrayList pings;
+    for (std::uint64_t i = 0; i < 20000; ++i) {
+        pings += alice->sealed(wire::encode(wire::Ping{i, i}));
+        if (i % 100 == 0)
+            QCoreApplication::processEvents();
+    }
     // Each is answered; all of them would come in one turn of the event loop.
-    for (std::uint64_t i = 0; i < 20000; ++i)
-        alice->sendContent(wire::Ping{i, i});
+    for (const QByteArray &ping : std::as_const(pings))
+        alice->sendRaw(ping);
     QTRY_VERIFY(alice->isClosed());
     QVERIFY(isBusyOrCut(*alice));
     QTRY_COMPARE(m_n1->clientDowns, 1);
