@@ -133,9 +133,14 @@ void SynchronousStandbys::setCommitsWaitForReplicas(bool doCommitsWait)
         [this, before, generation = m_queryGeneration](const Result<QStringList> &result) {
             if (generation != m_queryGeneration)
                 return;
-            if (!result)
-                m_doCommitsWaitForReplicas = before; // The next poll tries again.
-            awaitStandbyNamesLoaded(clusterNow() + kStandbyNamesReloadTimeout);
+            // A write that has timed out may still reach the file, where any reload would activate
+            // it, so it is undone. The next poll tries again.
+            if (!result && m_doCommitsWaitForReplicas != before) {
+                m_doCommitsWaitForReplicas = before;
+                setCommitsWaitForReplicas(before);
+            } else {
+                awaitStandbyNamesLoaded(clusterNow() + kStandbyNamesReloadTimeout);
+            }
             if (!result && !wantedStandbyNames().isEmpty())
                 Q_EMIT standbyNamesWriteFailed();
         });
@@ -144,45 +149,44 @@ void SynchronousStandbys::setCommitsWaitForReplicas(bool doCommitsWait)
 /// Polls until the server has loaded `synchronous_standby_names`, then requests a checkpoint if
 /// commits must wait for replicas. PostgreSQL enforces the setting only after its checkpointer
 /// process has loaded it. A completed checkpoint proves that this has happened.
-/// @param until the deadline for polling. After it, clustd writes the setting again.
+/// @param until if a check after this time finds another value, clustd writes the setting again.
 void SynchronousStandbys::awaitStandbyNamesLoaded(Instant until)
 {
     const quint64 generation = ++m_queryGeneration;
     m_synchronousCommitStartLsn.reset();
     const Query<bool> query
         = queries::doSettingsMatch({{u"synchronous_standby_names"_s, wantedStandbyNames()}});
-    m_longRunningQuerySession.runQuery(
-        query, kQueryTimeout, [this, generation, until](const Result<bool> &isApplied) {
+    const auto checkAgain = [this, generation, until] {
+        QTimer::singleShot(kStandbyNamesPollInterval, this, [this, generation, until] {
+            if (generation == m_queryGeneration)
+                awaitStandbyNamesLoaded(until);
+        });
+    };
+    const bool isOverdue = clusterNow() >= until;
+    // Each server process reloads at a time of its own. Only the session of pollReplicas() can tell
+    // from when on the polls must show the new value.
+    m_localSession.runQuery(query, kQueryTimeout,
+        [this, generation, checkAgain, isOverdue](const Result<bool> &isApplied) {
             if (generation != m_queryGeneration)
                 return;
             if (!isApplied || !*isApplied) {
-                QTimer::singleShot(kStandbyNamesPollInterval, this, [this, generation, until] {
-                    if (generation != m_queryGeneration)
-                        return;
-                    if (clusterNow() < until)
-                        awaitStandbyNamesLoaded(until);
-                    else
-                        restoreStandbyNames();
-                });
+                if (isApplied && isOverdue)
+                    restoreStandbyNames();
+                else
+                    checkAgain();
                 return;
             }
             m_areStandbyNamesLoaded = m_hasServerLoadedStandbyNames = true;
             if (!m_doCommitsWaitForReplicas || !m_synchronousCommitRule.isSynchronous())
                 return;
             m_longRunningQuerySession.runQuery(queries::checkpointAndReadPosition(),
-                kCheckpointTimeout, [this, generation, until](const Result<quint64> &end) {
+                kCheckpointTimeout, [this, generation, checkAgain](const Result<quint64> &end) {
                     if (generation != m_queryGeneration)
                         return;
                     if (end)
                         m_synchronousCommitStartLsn = *end;
-                    else
-                        // Retry the failed checkpoint. Only a completed checkpoint proves that
-                        // commits now wait for replicas.
-                        QTimer::singleShot(
-                            kStandbyNamesPollInterval, this, [this, generation, until] {
-                                if (generation == m_queryGeneration)
-                                    awaitStandbyNamesLoaded(until);
-                            });
+                    else // Only a completed checkpoint proves that commits now wait for replicas.
+                        checkAgain();
                 });
         });
 }

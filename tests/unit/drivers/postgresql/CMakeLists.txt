@@ -28,3 +28,4 @@ clustd_test(NAME tst_postgresql_sequencing SHARDS 3 LABEL unit SOURCES tst_postg
 clustd_test(NAME tst_server_layouts LABEL unit SOURCES tst_server_layouts.cpp LIBS clustd_driver_postgresql)
 clustd_test(NAME tst_server_log_keeper LABEL unit SOURCES tst_server_log_keeper.cpp LIBS clustd_driver_postgresql)
 clustd_test(NAME tst_standby_slots_updater LABEL unit SOURCES tst_standby_slots_updater.cpp LIBS clustd_driver_postgresql)
+clustd_test(NAME tst_synchronous_standbys LABEL unit SOURCES tst_synchronous_standbys.cpp LIBS clustd_driver_postgresql)
