@@ -8,7 +8,7 @@ import subprocess
 from virtual import Machine, VirtualMachine, image
 from cluster import package_parser, play
 from rig import steps
-from rig.checks import check, until
+from rig.checks import Timeout, check, until
 
 # The emulated machine stalls for seconds. On a slow host, it needs about 5 s to replace its daemon, and the lease must outlast that.
 KEYS = "  failover_within: 20s\n"
@@ -18,14 +18,24 @@ def emulated(cluster):
     return cluster.machines[-1]
 
 
+def await_eligibility(cluster, machine):
+    """Waits until the machine has cleaned up and has passed its preflight checks."""
+    def dry_run():
+        return cluster.machines[0].clustd("switchover", "--to", machine.name, "--dry-run")
+
+    try:
+        until(f"a switchover to {machine.name} is possible", lambda: dry_run().returncode == 0, machine.settles_within)
+    except Timeout as timeout:
+        raise Timeout(f"{timeout}: {dry_run().stderr}") from None
+
+
 def lead(cluster):
     """Makes the emulated machine master."""
     machine = emulated(cluster)
     if cluster.settled() is not machine:
         until("the waiting after its start is over", lambda: any(node["id"] == machine.name and node["uptime_s"] > 25
             for node in json.loads(cluster.machines[0].done("status", "--json"))["nodes"]), 60)
-        until("it has cleaned up", lambda: cluster.machines[0].clustd("switchover", "--to", machine.name, "--dry-run").returncode == 0,
-            machine.settles_within)
+        await_eligibility(cluster, machine)
         moved = cluster.machines[0].enter("clustd", "switchover", "--to", machine.name, "--wait", "110s", timeout=120)
         check(f"the switchover failed: {moved.stdout}{moved.stderr}", moved.returncode == 0)
     until(f"{machine.name} serves", lambda: cluster.settled() is machine, 60)

@@ -68,7 +68,7 @@ def image(release, package, address, more=()):
 
 
 class VirtualMachine(Machine):
-    settles_within = 240  # Docker is late after a boot, and a slow machine is examined once a minute
+    settles_within = 600  # Each call of Compose takes up to 25 s under emulation, so the first preflight check takes minutes.
 
     def __init__(self, name, base, bridge, address):
         """@param base see image() @param bridge the network namespace that has the bridge br0"""
