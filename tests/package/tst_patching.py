@@ -236,8 +236,10 @@ def a_host_that_has_left_is_patched_by_debian(site):
     run(host, "clustd host update --reboot --wait 2m 'clustd -i web leave --yes && clustd -i db leave --yes'")
     until("the update has ended", functools.partial(ask, host, "clustd host update --follow 2>&1 | grep 'no configuration'"))
     expect(host, "clustd host update --follow", 3)
-    for unit, has_run in (("apt-daily-upgrade", "yes"), ("clustd-patch", "no")):
-        expect(host, f"systemctl start {unit}; systemctl show -P ConditionResult {unit}", text=has_run)
+    site.publish("true")  # This replaces any pending upgrade after which Debian's timer would reboot the host.
+    expect(host, "apt-get update && systemctl start clustd-patch && systemctl show -P ConditionResult clustd-patch | grep -x no")
+    expect(host, "systemctl start apt-daily-upgrade")
+    check("the host lacks the upgrade", site.updated() == [host])
 
 
 STORY = [follows_the_tutorial, the_timers_fire_at_once, the_script_reboots_all_hosts, the_master_is_rebooted_plainly, without_an_upgrade_no_turn_is_taken,
