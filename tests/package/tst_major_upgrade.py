@@ -34,6 +34,7 @@ RELOAD = f"kill -HUP $(head -n 1 {hosts.DATA}/postmaster.pid)"
 PREPARE = "rm -r /etc/postgresql/* /var/lib/postgresql/* # A host could not rename a directory of the shared layer."
 # It waits before or after the step that /exchange/hold names, once.
 HOLDING_SSH = """#!/bin/bash
+trap 'trap - INT; kill -INT $$' INT # Without a trap, bash survives a signal that arrives just as a command ends.
 script=$(cat) step=${script##*$'\\n'step_}
 hold() { if [ "$(cat /exchange/hold)" = "$1" ] && mv /exchange/hold /exchange/held; then while [ -e /exchange/held ]; do sleep 0.1; done; fi 2>/dev/null; }
 hold "before ${step%% *}"
